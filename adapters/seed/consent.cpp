@@ -19,7 +19,8 @@ Result<void> check_consent(const std::vector<Loss>& losses, const Consent& conse
         needed.push_back(loss.kind);
     }
     if (line.empty()) return {};
-    return refused(line.append(how_to_agree).append(by_option) + words_of(needed), where);
+    return failure_of(FailureCause::needs_consent,
+                      line.append(how_to_agree).append(by_option) + words_of(needed), where);
 }
 
 bool lacks_consent(const Failure& failure) {

@@ -252,23 +252,27 @@ Result<backup::Moment> moment_of(const MomentArguments& arguments) {
     backup::Moment moment;
     if (arguments.revision) {
         if (*arguments.revision <= 0)
-            return refused("is not a valid revision", std::to_string(*arguments.revision));
+            return failure_of(FailureCause::input, "is not a valid revision",
+                              std::to_string(*arguments.revision));
         moment.revision = Revision{*arguments.revision};
     }
     if (arguments.deleted_key) {
-        if (arguments.deleted_key->empty()) return refused("needs a key", "--before-delete");
+        if (arguments.deleted_key->empty())
+            return failure_of(FailureCause::input, "needs a key", "--before-delete");
         moment.deleted_key = *arguments.deleted_key;
     }
     if (!arguments.time) return moment;
     const auto time = parse_rfc3339(*arguments.time);
     if (!time)
-        return refused(
-            "is not a time such as 10m, or with its zone, 2026-12-22T14:03:00Z or "
-            "2026-12-22T15:03:00+01:00",
-            *arguments.time);
-    if (*time > clock::wall()) return refused("is in the future", *arguments.time);
+        return failure_of(FailureCause::input,
+                          "is not a time such as 10m, or with its zone, 2026-12-22T14:03:00Z or "
+                          "2026-12-22T15:03:00+01:00",
+                          *arguments.time);
+    if (*time > clock::wall())
+        return failure_of(FailureCause::input, "is in the future", *arguments.time);
     // The instant zero stands for the newest state.
-    if (*time <= Instant{}) return refused("is before any backup", *arguments.time);
+    if (*time <= Instant{})
+        return failure_of(FailureCause::input, "is before any backup", *arguments.time);
     moment.time = *time;
     return moment;
 }

@@ -8,6 +8,7 @@
 #include <span>
 
 #include "adapters/base/spelling.hpp"
+#include "adapters/base/units.hpp"
 #include "tools/cli/commit.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/cli/syntax.hpp"
@@ -138,6 +139,11 @@ std::optional<std::string> option_without_value(std::span<char*> words) {
     return std::nullopt;
 }
 
+Result<int> status_of(const Result<void>& done) {
+    QUORATE_TRY(done);
+    return 0;
+}
+
 class Program {
   public:
     Program(const std::string& name, const Guide& guide)
@@ -145,33 +151,33 @@ class Program {
         app_.set_version_flag("--version", name + " " + release());
     }
 
-    Exit run(const std::function<void(const Verb&)>& add_verbs, int argc, char** argv) {
+    Result<int> run(const std::function<void(const Verb&)>& add_verbs, int argc, char** argv) {
         try {
-            add_verbs(Verb(app_, exit_));
-            add_verbs_about_itself(Verb(app_, exit_));
+            add_verbs(Verb(app_, status_));
+            add_verbs_about_itself(Verb(app_, status_));
             if (argc == 1) return print_help(app_);
             if (argv[1] == std::string_view(completion_verb))
                 return print(completions(syntax(), {argv + 2, argv + argc}));
             if (const auto option = option_without_value({argv + 1, argv + argc}))
-                return fail(Exit::usage, *option + ": " + std::string(is_empty_value));
+                return bad_input(*option + ": " + std::string(is_empty_value));
             app_.parse(argc, argv);
-            return exit_;
+            return status_;
         } catch (const CLI::CallForHelp&) {
             const CLI::App& verb = asked_verb();
             const std::vector<std::string> left = verb.remaining();
             if (left.empty() || left.front().starts_with('-') ||
                 syntax_of(verb, guide_).verbs.empty())
                 return print_help(verb);
-            return fail(Exit::usage, unknown_verb(verb, left.front()) + "; see " +
-                                         command(path_of(verb)) + " --help");
+            return bad_input(unknown_verb(verb, left.front()) + "; see " + command(path_of(verb)) +
+                             " --help");
         } catch (const CLI::Success& version) {
             return print(std::string(version.what()) + "\n");
         } catch (const CLI::ParseError& error) {
             const CLI::App& verb = asked_verb();
-            return fail(Exit::usage, mistake_in(verb, error.what()) + "; see " +
-                                         command(path_of(verb)) + " --help");
+            return bad_input(mistake_in(verb, error.what()) + "; see " + command(path_of(verb)) +
+                             " --help");
         } catch (const std::exception& error) {
-            return fail(Exit::failed, std::string("unexpected: ") + error.what());
+            return failure_of(FailureCause::other, std::string("unexpected: ") + error.what());
         }
     }
 
@@ -182,7 +188,7 @@ class Program {
         help.add_option("--format", help_format_, "print the whole reference, as man or markdown")
             .one_of({"man", "markdown"})
             .excludes({"command"});
-        help.runs([this] { return help_verb(); });
+        help.runs_with_status([this] { return help_verb(); });
         // kubectl completes the verbs of its plugins itself.
         if (is_internal("completion", guide_) || guide_.groups.empty()) return;
         const Verb completion = program.add_verb("completion", "prints the completion for a shell");
@@ -191,10 +197,11 @@ class Program {
                         "bash, zsh or fish; in bash, load the output with source <(...)")
             .one_of({"bash", "zsh", "fish"})
             .required();
-        completion.runs([this] { return print(completion_script(shell_, app_.get_name())); });
+        completion.runs_with_status(
+            [this] { return print(completion_script(shell_, app_.get_name())); });
     }
 
-    Exit help_verb() {
+    Result<int> help_verb() {
         if (help_format_ == "man") return print(manual_page(syntax()));
         if (help_format_ == "markdown") return print(reference_page(syntax()));
         const CLI::App* verb = &app_;
@@ -202,8 +209,8 @@ class Program {
             const auto named =
                 verb->get_subcommands([&](const CLI::App* one) { return one->get_name() == word; });
             if (named.empty())
-                return fail(Exit::usage, unknown_verb(*verb, word) + "; see " +
-                                             command(path_of(*verb)) + " --help");
+                return bad_input(unknown_verb(*verb, word) + "; see " + command(path_of(*verb)) +
+                                 " --help");
             verb = named.front();
         }
         return print_help(*verb);
@@ -270,17 +277,17 @@ class Program {
         return path.empty() ? app_.get_name() : app_.get_name() + " " + path;
     }
     ProgramSyntax syntax() const { return {app_.get_name(), guide_, syntax_of(app_, guide_)}; }
-    Exit print_help(const CLI::App& verb) const {
+    Result<int> print_help(const CLI::App& verb) const {
         return print(help_text(syntax(), syntax_of(verb, guide_)));
     }
-    static Exit print(const std::string& text) {
+    static Result<int> print(const std::string& text) {
         std::cout << text << std::flush;
-        return Exit::ok;
+        return 0;
     }
 
     const Guide& guide_;
     CLI::App app_;
-    Exit exit_ = Exit::ok;
+    Result<int> status_ = 0;
     std::vector<std::string> help_words_;
     std::string help_format_;
     std::string shell_;
@@ -341,7 +348,7 @@ Option Option::needs(const std::string& other) const {
 
 Verb Verb::add_verb(const std::string& name, const std::string& help) const {
     app_->require_subcommand(1);
-    return {*app_->add_subcommand(name, help), *exit_};
+    return {*app_->add_subcommand(name, help), *status_};
 }
 
 template <class Value>
@@ -362,6 +369,20 @@ Option Verb::add_option(const std::string& name,
     return Option(*app_->add_option_function<std::string>(name, take, help)->check(refuse_empty));
 }
 
+Option Verb::add_option(const std::string& name, Duration& value, const std::string& help) const {
+    const auto take = [name, &value, status = status_](const std::string& text) {
+        value.text = text;
+        if (const auto span = parse_span(text))
+            value.us = span->us;
+        else
+            *status =
+                bad_input("\"" + text + "\" is not a duration such as 500ms, 60s or 2m", name);
+    };
+    return Option(*app_->add_option_function<std::string>(name, take, help)
+                       ->check(refuse_empty)
+                       ->default_function([&value] { return value.text; }));
+}
+
 Option Verb::add_list(const std::string& name, const std::function<void(const std::string&)>& take,
                       const std::string& help) const {
     const auto take_all = [take](const std::vector<std::string>& values) {
@@ -378,32 +399,39 @@ Option Verb::add_flag(const std::string& name, bool& value, const std::string& h
     return Option(*app_->add_flag(name, value, help));
 }
 
-void Verb::runs(const std::function<Exit()>& act) const {
-    app_->callback([act, exit = exit_] { *exit = act(); });
+void Verb::runs(const std::function<Result<void>()>& act) const {
+    runs_with_status([act] { return status_of(act()); });
 }
 
-void Verb::runs_alone(const std::function<Exit()>& act) const {
-    app_->require_subcommand(0, 1);
-    app_->callback([act, app = app_, exit = exit_] {
-        if (app->get_subcommands().empty()) *exit = act();
+// An option may have failed already.
+void Verb::runs_with_status(const std::function<Result<int>()>& act) const {
+    app_->callback([act, status = status_] {
+        if (*status) *status = act();
     });
 }
 
-void Verb::passes_on(const std::function<Exit(std::vector<std::string>)>& act) const {
+void Verb::runs_alone(const std::function<Result<void>()>& act) const {
+    app_->require_subcommand(0, 1);
+    app_->callback([act, app = app_, status = status_] {
+        if (*status && app->get_subcommands().empty()) *status = status_of(act());
+    });
+}
+
+void Verb::passes_on(const std::function<Result<void>(std::vector<std::string>)>& act) const {
     app_->set_help_flag();
     app_->prefix_command();
-    app_->callback([act, app = app_, exit = exit_] { *exit = act(app->remaining()); });
+    runs([act, app = app_] { return act(app->remaining()); });
 }
 
 int run_program(const std::string& name, const Guide& guide,
                 const std::function<void(const Verb& program)>& add_verbs, int argc, char** argv) {
     print_only_text(std::cout);
     print_only_text(std::cerr);
-    const Exit exit = Program(name, guide).run(add_verbs, argc, argv);
+    const int code = conclude(Program(name, guide).run(add_verbs, argc, argv));
     // A script on a full disk must not take a part of the result for all of it.
-    if (!std::cout.flush() && (exit == Exit::ok || exit == Exit::findings))
-        return static_cast<int>(fail(Exit::failed, "cannot write to stdout"));
-    return static_cast<int>(exit);
+    if (!std::cout.flush() && (code == 0 || code == exit_code_of(FailureCause::findings)))
+        return conclude(Result<void>(failure_of(FailureCause::other, "cannot write to stdout")));
+    return code;
 }
 
 template Option Verb::add_option(const std::string&, std::string&, const std::string&) const;

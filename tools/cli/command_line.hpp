@@ -7,7 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "tools/cli/exit.hpp"
+#include "tools/cli/duration.hpp"
+#include "tools/cli/failure.hpp"
 
 namespace CLI {
 class App;
@@ -41,7 +42,7 @@ class Option {
 
 class Verb {
   public:
-    Verb(CLI::App& app, Exit& exit) : app_(&app), exit_(&exit) {}
+    Verb(CLI::App& app, Result<int>& status) : app_(&app), status_(&status) {}
 
     // Adds a subcommand. This verb then requires one.
     Verb add_verb(const std::string& name, const std::string& help) const;
@@ -51,6 +52,7 @@ class Verb {
     // The types it can have are at the end of command_line.cpp.
     template <class Value>
     Option add_option(const std::string& name, Value& value, const std::string& help) const;
+    Option add_option(const std::string& name, Duration& value, const std::string& help) const;
     // Calls `take` with the value, before the verb runs.
     Option add_option(const std::string& name, const std::function<void(const std::string&)>& take,
                       const std::string& help) const;
@@ -59,15 +61,17 @@ class Verb {
                     const std::string& help) const;
     Option add_flag(const std::string& name, bool& value, const std::string& help) const;
 
-    void runs(const std::function<Exit()>& act) const;
+    void runs(const std::function<Result<void>()>& act) const;
+    // For a verb that ends with the status of another process, or with a verdict of the simulator.
+    void runs_with_status(const std::function<Result<int>()>& act) const;
     // For a verb with subcommands, after they are added: what it does when none is named.
-    void runs_alone(const std::function<Exit()>& act) const;
+    void runs_alone(const std::function<Result<void>()>& act) const;
     // For a verb that another program handles: passes on all words after the verb, also --help.
-    void passes_on(const std::function<Exit(std::vector<std::string>)>& act) const;
+    void passes_on(const std::function<Result<void>(std::vector<std::string>)>& act) const;
 
   private:
     CLI::App* app_;
-    Exit* exit_;
+    Result<int>* status_;  // of the program
 };
 
 // Runs the verb that the arguments name, or prints help or an error. Returns the exit code of the

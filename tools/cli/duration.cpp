@@ -1,15 +1,10 @@
 #include "tools/cli/duration.hpp"
 
-#include "adapters/config/settings.hpp"
-#include "tools/cli/exit.hpp"
+#include "adapters/base/units.hpp"
 
 namespace quorate::cli {
 
-std::optional<Span> duration_of(const std::string& option, const std::string& text) {
-    const auto span = agent::parse_span(text);
-    if (span) return *span;
-    fail(Exit::usage, option + ": \"" + text + "\" is not a duration such as 500ms, 60s or 2m");
-    return std::nullopt;
-}
+Duration::Duration(const char* default_value)
+    : Span(parse_span(default_value).value()), text(default_value) {}
 
 }  // namespace quorate::cli

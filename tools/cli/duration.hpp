@@ -1,14 +1,20 @@
+// The value of an option such as --timeout.
 #pragma once
 
-#include <optional>
 #include <string>
 
 #include "core/base/instant.hpp"
 
 namespace quorate::cli {
 
-// Parses "60s" or "5m". nullopt: the text is not a duration, and an error that names `option` was
-// printed.
-std::optional<Span> duration_of(const std::string& option, const std::string& text);
+// A span, and how it was typed: help and messages repeat "60s", and do not make "1m" of it.
+struct Duration : Span {
+    Duration() = default;
+    Duration(const char* default_value);  // such as "5m"
+
+    bool is_given() const { return !text.empty(); }
+
+    std::string text;
+};
 
 }  // namespace quorate::cli

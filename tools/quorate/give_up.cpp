@@ -19,8 +19,4 @@ std::string give_up_option(const Consent& consent) {
     return consent.empty() ? "" : " --give-up " + words_of(consent);
 }
 
-Exit exit_of(const Failure& failure, Exit otherwise) {
-    return lacks_consent(failure) ? Exit::refused : otherwise;
-}
-
 }  // namespace quorate::cli

@@ -7,7 +7,7 @@
 #include "adapters/base/result.hpp"
 #include "adapters/seed/consent.hpp"
 #include "tools/cli/command_line.hpp"
-#include "tools/cli/exit.hpp"
+#include "tools/cli/failure.hpp"
 
 namespace quorate::cli {
 
@@ -16,8 +16,5 @@ Option add_give_up(const Verb& verb, Consent& consent);
 
 // " --give-up users,log", for a command that is printed; empty without consent.
 std::string give_up_option(const Consent& consent);
-
-// Exit::refused if the failure is a lack of consent, else `otherwise`.
-Exit exit_of(const Failure& failure, Exit otherwise);
 
 }  // namespace quorate::cli

@@ -53,7 +53,7 @@ Result<void> become_owner_of(const std::filesystem::path& folder) {
     if (::prctl(PR_SET_KEEPCAPS, 1) != 0 || ::setgroups(0, nullptr) != 0 ||
         ::setgid(found.st_gid) != 0 || ::setuid(found.st_uid) != 0 ||
         ::syscall(SYS_capset, &header, rights.data()) != 0)
-        return failed("act as its owner", errno, folder);
+        return failure_of(FailureCause::input, failed("act as its owner", errno, folder).value());
     return {};
 }
 
@@ -73,6 +73,10 @@ std::string hint_at_server(const machine::Layout& layout) {
     const std::string installed = installed_dir();
     if (installed.empty() || is_installed(layout)) return "";
     return "; for the server of this machine, add --dir " + as_word(installed);
+}
+
+tl::unexpected<Failure> is_down(std::string what, std::string where) {
+    return from_cluster(unavailable(std::move(what), std::move(where)).value());
 }
 
 tl::unexpected<Failure> not_rejoined(const machine::Layout& layout) {
@@ -104,15 +108,15 @@ std::string default_dir() {
 Result<void> must_own(const machine::Layout& layout) {
     if (::geteuid() == 0 && is_server(layout)) QUORATE_TRY(become_owner_of(layout.cluster()));
     if (is_installed(layout) && other_owner_of(layout.root()) && ::geteuid() != 0)
-        return refused("belongs to the service; run this command with sudo", layout.root());
+        return bad_input("belongs to the service; run this command with sudo", layout.root());
     const std::string take_over =
         "sudo chown -R " + std::to_string(::geteuid()) + " " + as_word(layout.root().string());
     const auto owner = other_owner_of(layout.cluster());
     if (owner && *owner != owner_of_new_files(layout.cluster()))
-        return refused("belongs to another user; run this command with sudo -u '#" +
-                           std::to_string(*owner) +
-                           "', or stop the cluster and take ownership: " + take_over,
-                       layout.root());
+        return bad_input("belongs to another user; run this command with sudo -u '#" +
+                             std::to_string(*owner) +
+                             "', or stop the cluster and take ownership: " + take_over,
+                         layout.root());
     // Not the volumes: their agents report them, and one volume must not keep the cluster down.
     std::vector<std::filesystem::path> shared{layout.root(), layout.pki()};
     std::error_code error;
@@ -121,7 +125,7 @@ Result<void> must_own(const machine::Layout& layout) {
             shared.push_back(entry.path());
     for (const auto& path : shared)
         if (other_owner_of(path) && ::access(path.c_str(), R_OK) != 0 && errno == EACCES)
-            return refused(
+            return bad_input(
                 "belongs to another user; run this command with sudo. If the cluster is yours, and "
                 "quorate was run with sudo by mistake, run: " +
                     take_over,
@@ -132,13 +136,14 @@ Result<void> must_own(const machine::Layout& layout) {
 Result<void> must_be_home(const machine::Layout& layout) {
     std::error_code error;
     if (::access(layout.setup().c_str(), R_OK) != 0 && errno == EACCES)
-        if (auto owned = must_own(layout); !owned) return owned;
+        QUORATE_TRY(must_own(layout));
     if (servers::is_marked_as_removed(layout))
-        return refused("this server was removed from its cluster; run the command on another one",
-                       layout.root());
-    if (awaits_rejoining(layout)) return not_rejoined(layout);
+        return bad_input("this server was removed from its cluster; run the command on another one",
+                         layout.root());
+    if (awaits_rejoining(layout))
+        return failure_of(FailureCause::input, not_rejoined(layout).value());
     if (!std::filesystem::exists(layout.setup(), error) && !is_pod(layout))
-        return refused(
+        return bad_input(
             "no Quorate cluster found; create one with quorate up" + in_dir(layout) +
                 " (from a backup: add --from STORE), or specify another directory with --dir" +
                 (installed_dir().empty() ? "; for an etcd that systemd runs, see quorate adopt plan"
@@ -147,44 +152,50 @@ Result<void> must_be_home(const machine::Layout& layout) {
     return {};
 }
 
+Result<void> must_have_joined(const machine::Layout& layout) {
+    return with_cause_by_kind(FailureCause::input, FailureCause::unreachable, must_be_home(layout));
+}
+
 Result<pid_t> must_run(const machine::Layout& layout) {
-    if (auto home = must_be_home(layout); !home) return tl::unexpected(home.error());
+    QUORATE_TRY(must_have_joined(layout));
     if (const auto pid = running_up(layout)) return *pid;
     const std::string up = start_command(layout);
     if (const std::string state = etcd_without_agents(layout); !state.empty())
-        return unavailable(state + "; start the agents with " + up +
-                               ", or stop etcd with quorate down" + in_dir(layout),
-                           layout.root());
-    return unavailable(std::string(is_server(layout) ? "this server" : "the cluster") +
-                           " is not running; start it with " + up + hint_at_server(layout),
+        return is_down(state + "; start the agents with " + up +
+                           ", or stop etcd with quorate down" + in_dir(layout),
                        layout.root());
+    return is_down(std::string(is_server(layout) ? "this server" : "the cluster") +
+                       " is not running; start it with " + up + hint_at_server(layout),
+                   layout.root());
 }
 
 Result<void> must_not_be_in_a_pod(const machine::Layout& layout, const std::string& instead) {
-    if (is_pod(layout)) return refused("is in a pod; " + instead, layout.root());
+    if (is_pod(layout)) return bad_input("is in a pod; " + instead, layout.root());
     return {};
 }
 
 Result<void> must_be_a_server(const machine::Layout& layout) {
     if (is_server(layout)) return {};
-    if (awaits_rejoining(layout)) return not_rejoined(layout);
+    if (awaits_rejoining(layout))
+        return failure_of(FailureCause::input, not_rejoined(layout).value());
     const std::string hint = hint_at_server(layout);
-    return refused(
+    return bad_input(
         "is not the directory of a server" + (hint.empty() ? ", and no server is installed" : hint),
         layout.root());
 }
 
 Result<void> must_not_be_a_server(const machine::Layout& layout, const std::string& instead) {
-    if (awaits_rejoining(layout)) return refused(not_rejoined(layout).value().what, layout.root());
+    if (awaits_rejoining(layout))
+        return bad_input(not_rejoined(layout).value().what, layout.root());
     if (is_server(layout))
-        return refused("is the directory of a server; " + instead, layout.root());
+        return bad_input("is the directory of a server; " + instead, layout.root());
     return {};
 }
 
 Result<void> must_not_be_adopted(const machine::Layout& layout) {
     std::error_code unreadable;
     if (!std::filesystem::exists(layout.adopted_members(), unreadable)) return {};
-    return refused(
+    return bad_input(
         "is the directory of an adopted member; to take Quorate off it, run quorate adopt undo; to "
         "start it, " +
             start_command(layout),
@@ -215,15 +226,11 @@ Result<void> check_service_can_write(const machine::Layout& layout, const std::s
     for (const char* closed :
          {"/boot/", "/etc/", "/home/", "/root/", "/tmp/", "/usr/", "/var/tmp/"})
         if ((path + "/").starts_with(closed) && !path.starts_with(layout.root().string() + "/"))
-            return refused(
+            return bad_input(
                 std::string("the service cannot write in ") + closed +
                     "; use a place in /srv or /var that belongs to the user of the service",
                 path);
     return {};
-}
-
-Exit not_running(const Failure& failure) {
-    return fail(failure.kind == FailureKind::refused ? Exit::usage : Exit::unreachable, failure);
 }
 
 }  // namespace quorate::cli

@@ -8,7 +8,7 @@
 #include "adapters/base/result.hpp"
 #include "adapters/kube/pod_paths.hpp"
 #include "adapters/machine/home.hpp"
-#include "tools/cli/exit.hpp"
+#include "tools/cli/failure.hpp"
 
 namespace quorate::cli {
 
@@ -27,6 +27,8 @@ std::string default_dir();
 
 // Refused when there is no cluster in the directory.
 Result<void> must_be_home(const machine::Layout& layout);
+// The same for a command that needs the server: one that has yet to join again is unreachable.
+Result<void> must_have_joined(const machine::Layout& layout);
 // ... and unavailable when no `up` runs there.
 Result<pid_t> must_run(const machine::Layout& layout);
 // For verbs that write to the directory. Its files are private, so what one user writes, root
@@ -51,8 +53,5 @@ Result<void> check_service_can_write(const machine::Layout& layout, const std::s
 
 // What a person types to start the agents of this directory.
 std::string start_command(const machine::Layout& layout);
-
-// Prints the failure of must_run and returns the exit code.
-Exit not_running(const Failure& failure);
 
 }  // namespace quorate::cli

@@ -1,5 +1,5 @@
 // The program quorate. Each verb has a file of its own. Results are printed on stdout, errors on
-// stderr, one line each; the exit codes are in tools/cli/exit.hpp.
+// stderr, one line each; see tools/cli/failure.hpp.
 #include <absl/synchronization/mutex.h>
 
 #include <cstdlib>

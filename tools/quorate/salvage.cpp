@@ -12,7 +12,6 @@
 #include "adapters/status/merge.hpp"
 #include "adapters/status/word_for.hpp"
 #include "core/rules/backup/choice.hpp"
-#include "tools/cli/duration.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/give_up.hpp"
 #include "tools/quorate/print/render.hpp"
@@ -53,13 +52,12 @@ class SalvageReader {
         if (!source.replica) return file;
         file.place = scratch_ / "salvaged.db";
         QUORATE_TRY(restores_.write_salvaged(record_, source, scratch_.path(), file.place));
-        const auto content = revisions::read_content(file.place);
-        if (!content) return tl::unexpected(content.error());
+        const auto content = QUORATE_TRY(revisions::read_content(file.place));
         file.ancestry =
             with_parent({{record_.lineage, record_.epoch, record_.cluster_id},
-                         content->revision,
-                         std::max(content->revision, backup_revision_)},
-                        backup::ancestry_in(content->ancestry, record_.lineage, record_.epoch));
+                         content.revision,
+                         std::max(content.revision, backup_revision_)},
+                        backup::ancestry_in(content.ancestry, record_.lineage, record_.epoch));
         return file;
     }
 
@@ -70,19 +68,15 @@ class SalvageReader {
         Source source = QUORATE_TRY(restores_.reach(named));
         source.workplace = scratch_.path();
         if (is_own_store) source.spool = restores_.spool();
-        const auto fetched = fetch_source(source, backup_file(), warn);
-        if (!fetched) return tl::unexpected(fetched.error());
-        if (!fetched->cluster.value.empty() && fetched->cluster != record_.lineage)
+        const auto fetched = QUORATE_TRY(fetch_source(source, backup_file(), warn));
+        if (!fetched.cluster.value.empty() && fetched.cluster != record_.lineage)
             return refused("has no backup of this cluster", source.place);
-        const auto content = revisions::read_content(backup_file());
-        if (!content) return tl::unexpected(content.error());
-        const auto digest = agent::digest_of_database(backup_file());
-        if (!digest) return tl::unexpected(digest.error());
-        backup_ancestry_ = fetched->ancestry;
-        backup_revision_ = content->revision;
-        return SurveyedBackup{
-            {std::nullopt, fetched->title, *digest, content->keys, fetched->losses},
-            content->revision};
+        const auto content = QUORATE_TRY(revisions::read_content(backup_file()));
+        const auto digest = QUORATE_TRY(agent::digest_of_database(backup_file()));
+        backup_ancestry_ = fetched.ancestry;
+        backup_revision_ = content.revision;
+        return SurveyedBackup{{std::nullopt, fetched.title, digest, content.keys, fetched.losses},
+                              content.revision};
     }
 
     const Restores& restores_;
@@ -92,37 +86,35 @@ class SalvageReader {
     Revision backup_revision_;
 };
 
-// Prints why a salvage is out of the question, if it is.
-tl::expected<ClusterStatus, Exit> status_without_quorum(Remote& target) {
-    auto status = target.status();
-    if (!status) return tl::unexpected(target.print_failure(status.error()));
+// Fails if a salvage is out of the question.
+Result<ClusterStatus> status_without_quorum(Remote& target) {
+    auto status = QUORATE_TRY(target.status());
     const std::string see = "; see " + target.command("status");
-    for (const MemberReport& member : status->members)
+    for (const MemberReport& member : status.members)
         if (serves_clients(member))
-            return tl::unexpected(
-                fail(Exit::refused, member.name + " is serving, so quorum is not lost" + see));
+            return failure_of(FailureCause::refusal,
+                              member.name + " is serving, so quorum is not lost" + see);
     // Members that are starting, or being rebuilt, are about to write.
-    if (status->phase != agent::Phase::parked)
-        return tl::unexpected(fail(Exit::refused, "the cluster is not parked; its phase is " +
-                                                      word_for(status->phase) + see));
-    return std::move(*status);
+    if (status.phase != agent::Phase::parked)
+        return failure_of(FailureCause::refusal, "the cluster is not parked; its phase is " +
+                                                     word_for(status.phase) + see);
+    return status;
 }
 
 // Calls `act` while the reader's copies exist.
-Exit with_plan(Remote& target, const SalvageArguments& arguments,
-               const std::function<Exit(const SalvagePlan&, const SalvageReader&)>& act) {
-    const auto restores = target.restores("recover");
-    if (!restores) return fail(Exit::usage, restores.error());
-    const auto status = status_without_quorum(target);
-    if (!status) return status.error();
-    const auto record = (*restores)->record();
-    if (!record) return target.print_failure(record.error());
-    if (!*record)
-        return fail(Exit::refused,
-                    "the cluster record: is missing; see " + target.command("status"));
-    SalvageReader reader(target, **restores, **record);
-    const auto plan = reader.plan(arguments.backup, status->backup.store, *status);
-    return plan ? act(*plan, reader) : fail(Exit::failed, plan.error());
+Result<void> with_plan(
+    Remote& target, const SalvageArguments& arguments,
+    const std::function<Result<void>(const SalvagePlan&, const SalvageReader&)>& act) {
+    const auto restores = QUORATE_TRY(as_input(target.restores("recover")));
+    const auto status = QUORATE_TRY(status_without_quorum(target));
+    const auto record = QUORATE_TRY(from_cluster(restores->record()));
+    if (!record)
+        return failure_of(FailureCause::refusal,
+                          "the cluster record: is missing; see " + target.command("status"));
+    SalvageReader reader(target, *restores, *record);
+    const auto plan = QUORATE_TRY(with_cause(
+        FailureCause::other, reader.plan(arguments.backup, status.backup.store, status)));
+    return act(plan, reader);
 }
 
 std::string backup_flags(const Source& backup) {
@@ -149,61 +141,63 @@ void add_backup_options(const Verb& verb, SalvageArguments& arguments) {
     add_give_up(verb, arguments.backup.give_up);
 }
 
-Exit print_salvage_plan(Remote& target, const SalvageArguments& arguments) {
-    return with_plan(target, arguments, [&](const SalvagePlan& plan, const SalvageReader&) {
-        const RankedSource* chosen =
-            offered_source(plan.ranking, arguments.use, plan.obstacles.size());
-        const std::string flags = backup_flags(arguments.backup);
-        const SalvageCommands commands{target.command("recover plan", flags),
-                                       target.command("recover apply", flags)};
-        if (chosen == nullptr && !arguments.use.empty())
-            return fail(Exit::usage, "--use: there is no source named " + arguments.use +
-                                         "; the names are listed by " + commands.plan +
-                                         " --salvage");
-        const auto agreed = chosen ? consent_to(plan, *chosen, arguments) : Result<void>();
-        if (!agreed) chosen = nullptr;
-        if (!printed(arguments.format, json_of(plan, chosen)))
-            std::cout << render(plan, chosen, commands) << std::flush;
-        if (chosen != nullptr) return Exit::ok;
-        if (!agreed) return fail(Exit::refused, agreed.error());
-        if (plan.ranking.empty())
-            return fail(Exit::refused,
-                        "no data of this cluster could be read; make a volume readable, or name a "
-                        "backup: " +
-                            target.command("recover plan", " --backup STORE"));
-        return fail(Exit::refused,
-                    "no source is offered, because " + plan.obstacles.front().subject +
-                        " may have more data than could be read; take its next step, or, if that "
-                        "data is gone for good, choose a source with --use");
-    });
+Result<void> print_salvage_plan(Remote& target, const SalvageArguments& arguments) {
+    return with_plan(
+        target, arguments, [&](const SalvagePlan& plan, const SalvageReader&) -> Result<void> {
+            const RankedSource* chosen =
+                offered_source(plan.ranking, arguments.use, plan.obstacles.size());
+            const std::string flags = backup_flags(arguments.backup);
+            const SalvageCommands commands{target.command("recover plan", flags),
+                                           target.command("recover apply", flags)};
+            if (chosen == nullptr && !arguments.use.empty())
+                return bad_input("--use: there is no source named " + arguments.use +
+                                 "; the names are listed by " + commands.plan + " --salvage");
+            const auto agreed = chosen ? consent_to(plan, *chosen, arguments) : Result<void>();
+            if (!agreed) chosen = nullptr;
+            if (!printed(arguments.format, json_of(plan, chosen)))
+                std::cout << render(plan, chosen, commands) << std::flush;
+            if (chosen != nullptr) return {};
+            if (!agreed) return agreed;
+            if (plan.ranking.empty())
+                return failure_of(
+                    FailureCause::refusal,
+                    "no data of this cluster could be read; make a volume readable, or name a "
+                    "backup: " +
+                        target.command("recover plan", " --backup STORE"));
+            return failure_of(
+                FailureCause::refusal,
+                "no source is offered, because " + plan.obstacles.front().subject +
+                    " may have more data than could be read; take its next step, or, if that "
+                    "data is gone for good, choose a source with --use");
+        });
 }
 
-Exit apply_salvage(const SalvageArguments& arguments) {
-    const auto wait = duration_of("--timeout", arguments.timeout);
-    if (!wait) return Exit::usage;
-    auto target = find_remote(arguments, Needs::agents);
-    if (!target) return target.error();
-    if (const auto exit = watch_or_refuse(*target, arguments.token, *wait)) return *exit;
-    return with_plan(*target, arguments, [&](const SalvagePlan& plan, const SalvageReader& reader) {
-        const auto chosen = std::ranges::find_if(plan.ranking, [&](const RankedSource& one) {
-            return token_of(plan, one) == arguments.token;
+Result<void> apply_salvage(const SalvageArguments& arguments) {
+    auto target = QUORATE_TRY(find_remote(arguments, Needs::agents));
+    if (QUORATE_TRY(watch_or_refuse(*target, arguments.token, arguments.timeout))) return {};
+    return with_plan(
+        *target, arguments,
+        [&](const SalvagePlan& plan, const SalvageReader& reader) -> Result<void> {
+            const auto chosen = std::ranges::find_if(plan.ranking, [&](const RankedSource& one) {
+                return token_of(plan, one) == arguments.token;
+            });
+            if (chosen == plan.ranking.end())
+                return failure_of(
+                    FailureCause::refusal,
+                    "the token does not match what can be read now; make a new plan: " +
+                        target->command("recover plan", backup_flags(arguments.backup)));
+            QUORATE_TRY(consent_to(plan, *chosen, arguments));
+            std::cout << "making a snapshot of " << chosen->source.name << std::endl;
+            auto source = QUORATE_TRY(with_cause(
+                FailureCause::other, reader.snapshot_of(plan.details.at(chosen->source.name))));
+            source.give_up = arguments.backup.give_up;
+            QUORATE_TRY(status_without_quorum(*target));
+            return apply_restore(
+                *target, reader.restores(),
+                {source, chosen->source.name, newest_possible_revision(plan.ranking),
+                 arguments.token, reader.epoch(), true},
+                arguments.timeout);
         });
-        if (chosen == plan.ranking.end())
-            return fail(Exit::refused,
-                        "the token does not match what can be read now; make a new plan: " +
-                            target->command("recover plan", backup_flags(arguments.backup)));
-        if (auto agreed = consent_to(plan, *chosen, arguments); !agreed)
-            return fail(Exit::refused, agreed.error());
-        std::cout << "making a snapshot of " << chosen->source.name << std::endl;
-        auto source = reader.snapshot_of(plan.details.at(chosen->source.name));
-        if (!source) return fail(Exit::failed, source.error());
-        source->give_up = arguments.backup.give_up;
-        if (const auto status = status_without_quorum(*target); !status) return status.error();
-        return apply_restore(*target, reader.restores(),
-                             {*source, chosen->source.name, newest_possible_revision(plan.ranking),
-                              arguments.token, reader.epoch(), true},
-                             *wait);
-    });
 }
 
 }  // namespace quorate::cli

@@ -17,17 +17,17 @@ struct SalvageArguments : TargetArguments {
     Source backup;    // its place is empty for the cluster's own store
     std::string use;  // the name of a source; empty: the best, if nothing stands in the way
     std::string token;
-    std::string timeout = "15m";
+    Duration timeout = "15m";
 };
 
 // The options that `plan` and `apply` must have alike.
 void add_backup_options(const Verb& verb, SalvageArguments& arguments);
 
-// Changes nothing. Exit::refused: a member serves, nothing can be read, or no source is offered.
-Exit print_salvage_plan(Remote& target, const SalvageArguments& arguments);
+// Changes nothing. Refuses if a member serves, nothing can be read, or no source is offered.
+Result<void> print_salvage_plan(Remote& target, const SalvageArguments& arguments);
 
 // Reads all sources again, and restores the one that has the token. While that restore runs, the
 // command only watches it.
-Exit apply_salvage(const SalvageArguments& arguments);
+Result<void> apply_salvage(const SalvageArguments& arguments);
 
 }  // namespace quorate::cli

@@ -6,7 +6,7 @@
 #include "adapters/base/sha256.hpp"
 #include "adapters/status/findings.hpp"
 #include "core/rules/readiness.hpp"
-#include "tools/cli/exit.hpp"
+#include "tools/cli/failure.hpp"
 #include "tools/quorate/print/render.hpp"
 
 namespace quorate::cli {

@@ -18,7 +18,7 @@ namespace quorate::cli {
 
 namespace {
 
-constexpr auto conformance = static_cast<Exit>(15);
+constexpr int conformance = 15;
 
 // Collects the incident page of a life. It also has the events of journals that were lost later.
 class Reporter final : public sim::Onlooker {
@@ -44,14 +44,15 @@ class Reporter final : public sim::Onlooker {
     void happened(const sim::World&, const sim::Happening&) override {}
 
     // Returns `verdict`, unless the file cannot be written.
-    Exit write(const std::string& file, const std::string& name, Exit verdict) const {
+    Result<int> write(const std::string& file, const std::string& name, int verdict) const {
         if (file.empty()) return verdict;
         incident::Incident life = incident::incident_of(accounts_, injected_);
         life.name = name;
         life.simulated = true;
         std::ofstream out(file);
         out << incident::page_of(life) << std::flush;
-        return out ? verdict : fail(Exit::usage, file + ": cannot be written");
+        if (!out) return bad_input(file + ": cannot be written");
+        return verdict;
     }
 
   private:
@@ -78,9 +79,9 @@ class Narration {
 
 namespace {
 
-Exit exit_of(const sim::LivedScript& lived) {
-    if (!lived.outcome.good) return static_cast<Exit>(lived.outcome.exit_code);
-    return lived.differs.empty() ? Exit::ok : conformance;
+int status_of(const sim::LivedScript& lived) {
+    if (!lived.outcome.good) return lived.outcome.exit_code;
+    return lived.differs.empty() ? 0 : conformance;
 }
 
 // How the life differs from its claim and from its golden block.
@@ -93,7 +94,7 @@ std::string what_differs(const sim::LivedScript& lived) {
 
 }  // namespace
 
-Exit live(const sim::Tape& tape, Detail detail, Lives lives, const std::string& report) {
+Result<int> live(const sim::Tape& tape, Detail detail, Lives lives, const std::string& report) {
     const Narration narration(detail);
     Reporter reporter;
     sim::Onlooker* onlooker = report.empty() ? narration.onlooker() : &reporter;
@@ -104,32 +105,31 @@ Exit live(const sim::Tape& tape, Detail detail, Lives lives, const std::string& 
     const std::chrono::duration<double> took = std::chrono::steady_clock::now() - begin;
     std::cout << verdict_line(verdict, took.count(), verdict.coverage.cells()) << "\n"
               << details_of(verdict) << narration.text() << std::flush;
-    return reporter.write(report, "seed " + std::to_string(tape.seed),
-                          static_cast<Exit>(verdict.exit_code()));
+    return reporter.write(report, "seed " + std::to_string(tape.seed), verdict.exit_code());
 }
 
-Exit live_scenario(const std::string& text, Detail detail, const std::string& report) {
+Result<int> live_scenario(const std::string& text, Detail detail, const std::string& report) {
     const Narration narration(detail);
     Reporter reporter;
     const sim::LivedScript lived =
         sim::live_script(text, report.empty() ? narration.onlooker() : &reporter);
-    const Exit exit = exit_of(lived);
-    std::cout << (exit == Exit::ok ? "PASS " : "FAIL ") << lived.outcome.claim << "\n"
+    const int exit = status_of(lived);
+    std::cout << (exit == 0 ? "PASS " : "FAIL ") << lived.outcome.claim << "\n"
               << what_differs(lived) << narration.text() << std::flush;
     return reporter.write(report, "a scenario", exit);
 }
 
-Exit rewrite_scenario(const std::string& file, const std::string& text) {
+Result<int> rewrite_scenario(const std::string& file, const std::string& text) {
     const sim::LivedScript lived = sim::live_script(text);
     const bool good = lived.outcome.good;
     if (good) {
         std::ofstream out(file);
         out << sim::with_golden(text, lived.transcript) << std::flush;
-        if (!out) return fail(Exit::usage, file + ": cannot be written");
+        if (!out) return bad_input(file + ": cannot be written");
     }
     std::cout << (good ? "PASS " : "FAIL ") << lived.outcome.claim << "\n"
               << what_differs(lived) << std::flush;
-    return good ? Exit::ok : exit_of(lived);
+    return good ? 0 : status_of(lived);
 }
 
 }  // namespace quorate::cli

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "sim/tape/tape.hpp"
-#include "tools/cli/exit.hpp"
+#include "tools/cli/failure.hpp"
 
 namespace quorate::cli {
 
@@ -15,13 +15,13 @@ enum class Lives { once, twice };  // sim/run/twice.hpp
 
 // Returns the exit code of the life (docs/reference/commands.md#exit-codes).
 // `report`: the file for its incident page; empty: none.
-Exit live(const sim::Tape& tape, Detail detail, Lives lives, const std::string& report);
+Result<int> live(const sim::Tape& tape, Detail detail, Lives lives, const std::string& report);
 
 // The same for the text of a scenario file. When its claim holds but its golden block differs, the
 // exit code is 15 (docs/reference/commands.md#exit-codes).
-Exit live_scenario(const std::string& text, Detail detail, const std::string& report);
+Result<int> live_scenario(const std::string& text, Detail detail, const std::string& report);
 
 // Rewrites the golden block of this file. When the claim does not hold, the file stays as it is.
-Exit rewrite_scenario(const std::string& file, const std::string& text);
+Result<int> rewrite_scenario(const std::string& file, const std::string& text);
 
 }  // namespace quorate::cli

@@ -7,7 +7,6 @@
 
 #include "core/base/limits.hpp"
 #include "core/rules/etcd_versions.hpp"
-#include "tools/cli/duration.hpp"
 #include "tools/simulator/apart.hpp"
 
 namespace quorate::cli {
@@ -26,7 +25,7 @@ std::optional<Version> simulated(const std::string& line) {
 
 }  // namespace
 
-std::optional<sim::RunOptions> options_of(const LifeArguments& asked) {
+Result<sim::RunOptions> options_of(const LifeArguments& asked) {
     sim::RunOptions options;
     options.seed = asked.seed;
     options.replicas = asked.replicas;
@@ -34,26 +33,19 @@ std::optional<sim::RunOptions> options_of(const LifeArguments& asked) {
     options.adopts = asked.adopts;
     options.grows = asked.grows;
     options.idles = asked.idles;
-    const auto no = [](const std::string& why) {
-        fail(Exit::usage, why);
-        return std::nullopt;
-    };
-    if (!asked.until.empty()) {
-        const auto until = duration_of("--until", asked.until);
-        if (!until) return std::nullopt;
-        options.until = *until;
-    }
+    if (asked.until.is_given()) options.until = asked.until;
     if (!asked.etcd.empty()) {
         options.version = simulated(asked.etcd);
         if (!options.version)
-            return no("--etcd: \"" + asked.etcd + "\" is not 3.4, 3.5, 3.6 or 3.7");
+            return bad_input("--etcd: \"" + asked.etcd + "\" is not 3.4, 3.5, 3.6 or 3.7");
     }
     if (!asked.faults.empty()) {
         std::string unknown;
         const auto faults = sim::parse_faults(asked.faults, unknown);
         if (!faults)
-            return no("--faults: \"" + unknown +
-                      "\" is neither a fault nor a fault family; example: " + "wipe,network");
+            return bad_input(
+                "--faults: \"" + unknown +
+                "\" is neither a fault nor a fault family; example: " + "wipe,network");
         options.faults = *faults;
     }
     return options;
@@ -65,21 +57,14 @@ std::optional<std::string> text_in(const std::string& file) {
     return std::string(std::istreambuf_iterator<char>(in), {});
 }
 
-std::optional<sim::Tape> tape_of(const LifeArguments& asked) {
-    if (asked.tape.empty()) {
-        const auto options = options_of(asked);
-        if (!options) return std::nullopt;
-        return sim::draw_tape(*options);
-    }
+Result<sim::Tape> tape_of(const LifeArguments& asked) {
+    if (asked.tape.empty()) return sim::draw_tape(QUORATE_TRY(options_of(asked)));
     const auto text = text_in(asked.tape);
-    if (!text) {
-        fail(Exit::usage, asked.tape + ": cannot be read");
-        return std::nullopt;
-    }
+    if (!text) return bad_input("cannot be read", asked.tape);
     std::string why;
     auto tape = sim::parse_tape(*text, why);
-    if (!tape) fail(Exit::usage, asked.tape + ": " + why);
-    return tape;
+    if (!tape) return bad_input(why, asked.tape);
+    return std::move(*tape);
 }
 
 void LifeArguments::add_options(const Verb& verb) {
@@ -96,9 +81,9 @@ void LifeArguments::add_options(const Verb& verb) {
 
 unsigned processors() { return std::max(1U, std::thread::hardware_concurrency()); }
 
-Exit reduced_by(const std::function<Exit(const sim::ShrinkOptions&)>& reduce) {
-    const auto exit = do_apart([&] { return static_cast<int>(reduce({})); });
-    return exit ? static_cast<Exit>(*exit) : reduce({.run = run_apart});
+int reduced_by(const std::function<Result<void>(const sim::ShrinkOptions&)>& reduce) {
+    const auto code = do_apart([&] { return conclude(reduce({})); });
+    return code ? *code : conclude(reduce({.run = run_apart}));
 }
 
 }  // namespace quorate::cli

@@ -14,7 +14,7 @@ namespace quorate::cli {
 struct LifeArguments {
     std::uint64_t seed = 1;
     std::string tape;  // a file, instead of the seed
-    std::string until;
+    Duration until;
     std::string etcd;
     std::string faults;
     std::uint32_t replicas = 0;  // 0: the seed decides
@@ -27,9 +27,8 @@ struct LifeArguments {
     void add_options(const Verb& verb);
 };
 
-// nullopt: an option is invalid, or the tape is, and the error was printed.
-std::optional<sim::RunOptions> options_of(const LifeArguments& asked);
-std::optional<sim::Tape> tape_of(const LifeArguments& asked);
+Result<sim::RunOptions> options_of(const LifeArguments& asked);
+Result<sim::Tape> tape_of(const LifeArguments& asked);
 
 // nullopt: the file cannot be read.
 std::optional<std::string> text_in(const std::string& file);
@@ -37,7 +36,7 @@ std::optional<std::string> text_in(const std::string& file);
 unsigned processors();
 
 // A life may crash the process during the reduction. Then it starts again, with a process for each
-// life.
-Exit reduced_by(const std::function<Exit(const sim::ShrinkOptions&)>& reduce);
+// life. Prints its failure, and returns the exit code.
+int reduced_by(const std::function<Result<void>(const sim::ShrinkOptions&)>& reduce);
 
 }  // namespace quorate::cli

@@ -19,7 +19,7 @@ namespace quorate::cli {
 namespace {
 
 // docs/reference/commands.md#exit-codes; failures of simulated lives have 10 to 15.
-constexpr auto simulator_fault = static_cast<Exit>(14);
+constexpr int simulator_fault = 14;
 
 struct SwarmArguments : LifeArguments {
     std::string seeds;
@@ -55,24 +55,18 @@ class Progress {
     Clock::time_point shown_ = begin_;
 };
 
-// nullopt: the arguments are invalid, and the error was printed.
-std::optional<SwarmReport> run_many(const SwarmArguments& asked) {
-    const auto life = options_of(asked);
-    if (!life) return std::nullopt;
+Result<SwarmReport> run_many(const SwarmArguments& asked) {
     SwarmOptions options;
-    options.life = *life;
+    options.life = QUORATE_TRY(options_of(asked));
     options.jobs = asked.jobs;
     if (!asked.seeds.empty()) {
         const auto seeds = parse_seeds(asked.seeds);
-        if (!seeds) {
-            fail(Exit::usage, "--seeds: \"" + asked.seeds + "\" is not a range such as 1..20000");
-            return std::nullopt;
-        }
+        if (!seeds)
+            return bad_input("--seeds: \"" + asked.seeds + "\" is not a range such as 1..20000");
         options.first = seeds->first;
         options.last = seeds->second;
     } else if (asked.minutes <= 0) {
-        fail(Exit::usage, "specify --seeds A..B or --minutes M");
-        return std::nullopt;
+        return bad_input("specify --seeds A..B or --minutes M");
     }
     // Ctrl-C ends the swarm and keeps what it has found.
     std::signal(SIGINT, [](int) { stop = true; });
@@ -85,23 +79,23 @@ std::optional<SwarmReport> run_many(const SwarmArguments& asked) {
     });
 }
 
-Exit keep_failure(const std::filesystem::path& folder, const std::string& name,
-                  const std::string& scenario) {
+Result<void> keep_failure(const std::filesystem::path& folder, const std::string& name,
+                          const std::string& scenario) {
     const std::string file = folder / name;
     std::error_code error;  // the write fails then
     std::filesystem::create_directories(folder, error);
     if (!(std::ofstream(file) << scenario << std::flush))
-        return fail(Exit::failed, file + ": cannot be written");
+        return failure_of(FailureCause::other, file + ": cannot be written");
     std::cout << file
               << ": is reduced to the faults that matter; quorate sim run --tape replays it\n";
-    return Exit::ok;
+    return {};
 }
 
 // Writes a file such as "S5-seed-24258.scn"; none when the life does not fail again.
-Exit write_bundle(const SwarmArguments& asked, const sim::RunVerdict& verdict,
-                  const sim::Tape& tape, const sim::ShrinkOptions& options) {
+Result<void> write_bundle(const SwarmArguments& asked, const sim::RunVerdict& verdict,
+                          const sim::Tape& tape, const sim::ShrinkOptions& options) {
     const auto shrunk = sim::shrink(tape, options);
-    if (!shrunk) return Exit::ok;
+    if (!shrunk) return {};
     return keep_failure(asked.failures,
                         verdict.broken() + "-seed-" + std::to_string(verdict.seed) + ".scn",
                         shrunk->verdict.ending == sim::Ending::crashed
@@ -128,7 +122,7 @@ void write_bundles(const SwarmArguments& asked, const SwarmReport& report) {
 std::vector<std::string> swarm_words(const SwarmArguments& asked) {
     std::vector<std::string> words;
     for (const auto& [option, value] :
-         {std::pair("--seeds", asked.seeds), std::pair("--until", asked.until),
+         {std::pair("--seeds", asked.seeds), std::pair("--until", asked.until.text),
           std::pair("--etcd", asked.etcd), std::pair("--faults", asked.faults),
           std::pair("--replicas", asked.replicas == 0 ? "" : std::to_string(asked.replicas))})
         if (!value.empty()) words.insert(words.end(), {option, value});
@@ -139,55 +133,54 @@ std::vector<std::string> swarm_words(const SwarmArguments& asked) {
     return words;
 }
 
-// nullopt: the error was printed.
-std::optional<SeedRange> seeds_for(const SwarmArguments& asked, unsigned pods) {
+Result<SeedRange> seeds_for(const SwarmArguments& asked, unsigned pods) {
     const auto seeds = parse_seeds(asked.seeds);
     if (seeds && seeds->second - seeds->first >= pods - 1)
         return SeedRange{seeds->first, seeds->second};
-    fail(Exit::usage, "--seeds: \"" + asked.seeds +
-                          "\" is not a range such as 1..20000 with a seed for each of " +
-                          std::to_string(pods) + " pods");
-    return std::nullopt;
+    return bad_input("--seeds: \"" + asked.seeds +
+                     "\" is not a range such as 1..20000 with a seed for each of " +
+                     std::to_string(pods) + " pods");
 }
 
-Exit print_job(const SwarmArguments& asked) {
-    if (!options_of(asked) || !seeds_for(asked, asked.pods)) return Exit::usage;
+Result<void> print_job(const SwarmArguments& asked) {
+    QUORATE_TRY(options_of(asked));
+    QUORATE_TRY(seeds_for(asked, asked.pods));
     std::cout << job_manifest(asked.image, asked.pods, swarm_words(asked)) << std::flush;
-    return Exit::ok;
+    return {};
 }
 
 // Succeeds also if lives fail, because Kubernetes would only run them again.
-Exit live_part(SwarmArguments asked) {
+Result<void> live_part(SwarmArguments asked) {
     const auto part = parse_part(asked.part);
-    if (!part) return fail(Exit::usage, "--part: \"" + asked.part + "\" is not a part such as 0/8");
-    const auto all = seeds_for(asked, part->count);
-    if (!all) return Exit::usage;
+    if (!part) return bad_input("--part: \"" + asked.part + "\" is not a part such as 0/8");
+    const auto all = QUORATE_TRY(seeds_for(asked, part->count));
     PartReport own{*part, std::string("commit ") + commit()};
     for (const std::string& word : swarm_words(asked))
         own.job += " " + word;
-    const SeedRange seeds = seeds_of(*part, *all);
+    const SeedRange seeds = seeds_of(*part, all);
     asked.seeds = std::to_string(seeds.first) + ".." + std::to_string(seeds.last);
-    const auto report = run_many(asked);
-    if (!report) return Exit::usage;
-    if (stop) return fail(Exit::failed, "interrupted before all seeds of this part were run");
-    own.lives = report->lives;
-    own.exit_code = report->exit_code();
-    for (const sim::RunVerdict& failure : report->failures)
+    const auto report = QUORATE_TRY(run_many(asked));
+    if (stop)
+        return failure_of(FailureCause::other,
+                          "interrupted before all seeds of this part were run");
+    own.lives = report.lives;
+    own.exit_code = report.exit_code();
+    for (const sim::RunVerdict& failure : report.failures)
         own.failures.push_back(sim::text_of(failure));
-    if (!asked.failures.empty()) write_bundles(asked, *report);
+    if (!asked.failures.empty()) write_bundles(asked, report);
     std::error_code none;  // without failures there is no folder
     for (const auto& file : std::filesystem::directory_iterator(asked.failures, none))
         own.scenarios[file.path().filename()] = text_in(file.path()).value_or("");
     std::cout << line_of(own) << std::flush;
-    return Exit::ok;
+    return {};
 }
 
-Exit gather_parts(const SwarmArguments& asked) {
+Result<int> gather_parts(const SwarmArguments& asked) {
     const auto [sum, missing, trouble] = gather(std::cin);
     if (!trouble.empty())
-        return fail(Exit::usage, "stdin: " + trouble +
-                                     "; give it the output of kubectl logs --selector "
-                                     "job-name=quorate-sim --tail=-1 once the Job is complete");
+        return bad_input("stdin: " + trouble +
+                         "; give it the output of kubectl logs --selector "
+                         "job-name=quorate-sim --tail=-1 once the Job is complete");
     const char* outcome = sum.exit_code != 0 ? "FAIL" : missing.empty() ? "PASS" : "UNFINISHED";
     std::cout << outcome << " seeds=" << sum.lives << " failed=" << sum.failures.size()
               << " pods=" << sum.part.count - missing.size() << "\n"
@@ -195,31 +188,32 @@ Exit gather_parts(const SwarmArguments& asked) {
     for (const std::string& failure : sum.failures)
         std::cout << failure << "\n";
     for (const auto& [name, scenario] : sum.scenarios)
-        if (const Exit kept =
-                keep_failure(asked.failures.empty() ? "failures" : asked.failures, name, scenario);
-            kept != Exit::ok)
-            return kept;
+        QUORATE_TRY(
+            keep_failure(asked.failures.empty() ? "failures" : asked.failures, name, scenario));
     std::cout.flush();
-    if (!missing.empty())
-        fail(Exit::failed, std::to_string(missing.size()) + " of " +
-                               std::to_string(sum.part.count) +
-                               " pods have not reported, the first is that of index " +
-                               std::to_string(missing.front()) + "; see kubectl get pods");
-    return sum.exit_code == 0 && !missing.empty() ? Exit::failed : static_cast<Exit>(sum.exit_code);
+    if (missing.empty()) return sum.exit_code;
+    const auto unfinished =
+        printed_now(FailureCause::other,
+                    std::to_string(missing.size()) + " of " + std::to_string(sum.part.count) +
+                        " pods have not reported, the first is that of index " +
+                        std::to_string(missing.front()) + "; see kubectl get pods");
+    return sum.exit_code == 0 ? Result<int>(unfinished) : sum.exit_code;
 }
 
-Exit swarm(const SwarmArguments& asked) {
-    if (!asked.part.empty()) return live_part(asked);
+Result<int> swarm(const SwarmArguments& asked) {
+    if (!asked.part.empty()) {
+        QUORATE_TRY(live_part(asked));
+        return 0;
+    }
     const auto begin = std::chrono::steady_clock::now();
-    const auto report = run_many(asked);
-    if (!report) return Exit::usage;
+    const auto report = QUORATE_TRY(run_many(asked));
     const std::chrono::duration<double> took = std::chrono::steady_clock::now() - begin;
-    std::cout << verdict_line(*report, took.count()) << "\n";
-    for (const sim::RunVerdict& failure : report->failures)
+    std::cout << verdict_line(report, took.count()) << "\n";
+    for (const sim::RunVerdict& failure : report.failures)
         std::cout << sim::text_of(failure) << "\n";
-    std::cout << text_of(*report) << std::flush;
-    if (!asked.failures.empty()) write_bundles(asked, *report);
-    return static_cast<Exit>(report->exit_code());
+    std::cout << text_of(report) << std::flush;
+    if (!asked.failures.empty()) write_bundles(asked, report);
+    return report.exit_code();
 }
 
 // Each line is a name and a reason, such as "H25 reason"; '#' begins a comment. The name is the
@@ -235,31 +229,30 @@ std::vector<std::string> waivers_in(const std::string& text) {
     return names;
 }
 
-Exit coverage(const SwarmArguments& asked) {
+Result<int> coverage(const SwarmArguments& asked) {
     std::vector<std::string> waived;
     if (!asked.waivers.empty()) {
         const auto text = text_in(asked.waivers);
-        if (!text) return fail(Exit::usage, asked.waivers + ": cannot be read");
+        if (!text) return bad_input(asked.waivers + ": cannot be read");
         waived = waivers_in(*text);
     }
-    const auto report = run_many(asked);
-    if (!report) return Exit::usage;
-    const sim::CoverageReport met = sim::report_of(report->coverage, waived);
-    std::cout << (met.never.empty() ? "PASS " : "FAIL ") << report->coverage.cells()
-              << " distinct cases covered in " << report->lives << " simulations, "
+    const auto report = QUORATE_TRY(run_many(asked));
+    const sim::CoverageReport met = sim::report_of(report.coverage, waived);
+    std::cout << (met.never.empty() ? "PASS " : "FAIL ") << report.coverage.cells()
+              << " distinct cases covered in " << report.lives << " simulations, "
               << met.never.size() << " required cases missing\n"
               << met.text
               << "faults: times requested, times applied and, for lasting faults, times they had "
                  "an effect:\n";
     for (std::size_t i = 0; i < sim::faults_count; ++i) {
         const auto& kind = sim::kind_of(static_cast<sim::Fault>(i));
-        const auto& count = report->injected[i];
+        const auto& count = report.injected[i];
         std::cout << "  " << kind.verb << ": " << count.asked << ", " << count.took
                   << (count.felt == 0 ? "" : ", " + std::to_string(count.felt))
                   << (count.took == 0 ? "  <- never" : "") << '\n';
     }
-    if (!report->failures.empty()) return static_cast<Exit>(report->exit_code());
-    return met.never.empty() ? Exit::ok : simulator_fault;
+    if (!report.failures.empty()) return report.exit_code();
+    return met.never.empty() ? 0 : simulator_fault;
 }
 
 }  // namespace
@@ -277,7 +270,7 @@ void add_swarm_verbs(const Verb& program) {
     many.add_option("--part", asked->part, "for a pod of `job`: its part of the seeds, such as 0/8")
         .needs("--seeds")
         .excludes({"--minutes"});
-    many.runs([asked] { return swarm(*asked); });
+    many.runs_with_status([asked] { return swarm(*asked); });
     const Verb job = program.add_verb("job", "prints a Kubernetes Job that runs a swarm in pods");
     job.add_option("--image", asked->image, "the simulator's image").required();
     job.add_option("--seeds", asked->seeds, "range of seeds, such as 1..20000").required();
@@ -290,7 +283,7 @@ void add_swarm_verbs(const Verb& program) {
         program.add_verb("gather", "reads that Job's logs from stdin, and sums them up");
     logs.add_option("--failures", asked->failures,
                     "folder for a report on each failure; default: failures");
-    logs.runs([asked] { return gather_parts(*asked); });
+    logs.runs_with_status([asked] { return gather_parts(*asked); });
     const Verb cells =
         program.add_verb("coverage", "reports what the simulations cover and what they miss");
     cells.add_option("--seeds", asked->seeds, "range of seeds, such as 1..20000");
@@ -298,7 +291,7 @@ void add_swarm_verbs(const Verb& program) {
     cells.add_option("--jobs", asked->jobs, "number of parallel simulations").in_range(1U, 256U);
     cells.add_option("--waivers", asked->waivers, "file that lists what cannot be covered");
     asked->add_options(cells);
-    cells.runs([asked] { return coverage(*asked); });
+    cells.runs_with_status([asked] { return coverage(*asked); });
 }
 
 }  // namespace quorate::cli

@@ -11,20 +11,19 @@ namespace quorate::cli {
 namespace {
 
 template <class Live>
-Exit live_seeds(const std::string& range, const Live& live) {
+Result<void> live_seeds(const std::string& range, const Live& live) {
     const auto seeds = parse_seeds(range);
-    if (!seeds)
-        return fail(Exit::usage, "--seeds: \"" + range + "\" is not a range such as 1..20000");
+    if (!seeds) return bad_input("--seeds: \"" + range + "\" is not a range such as 1..20000");
     const auto [first, last] = *seeds;
     for (std::uint64_t seed = first;; ++seed) {
         const auto life = live(seed);
         if (!life.broken.empty()) {
             std::cout << "FAIL seed=" << seed << " " << life.broken << "\n" << life.story;
-            return Exit::failed;
+            return already_printed(FailureCause::other);
         }
         if (seed != last) continue;
         std::cout << "PASS seeds=" << range << "\n" << (first == last ? life.story : "");
-        return Exit::ok;
+        return {};
     }
 }
 

@@ -35,47 +35,43 @@ Detail detail_for(const RunArguments& asked) {
     return asked.trace ? Detail::lanes : asked.story ? Detail::story : Detail::verdict;
 }
 
-Exit run(const RunArguments& asked) {
+Result<int> run(const RunArguments& asked) {
     if (!asked.scenario.empty()) {
         const auto text = text_in(asked.scenario);
-        if (!text) return fail(Exit::usage, asked.scenario + ": cannot be read");
+        if (!text) return bad_input(asked.scenario + ": cannot be read");
         if (asked.rewrite) return rewrite_scenario(asked.scenario, *text);
         return live_scenario(*text, detail_for(asked), asked.report);
     }
-    const auto tape = tape_of(asked);
-    if (!tape) return Exit::usage;
-    return live(*tape, detail_for(asked), asked.twice ? Lives::twice : Lives::once, asked.report);
+    const auto tape = QUORATE_TRY(tape_of(asked));
+    return live(tape, detail_for(asked), asked.twice ? Lives::twice : Lives::once, asked.report);
 }
 
-Exit shrink(const RunArguments& asked) {
-    const auto tape = tape_of(asked);
-    if (!tape) return Exit::usage;
+Result<int> shrink(const RunArguments& asked) {
+    const auto tape = QUORATE_TRY(tape_of(asked));
     const auto begin = std::chrono::steady_clock::now();
-    return reduced_by([&](const sim::ShrinkOptions& options) {
-        const auto shrunk = sim::shrink(*tape, options);
-        if (!shrunk)
-            return fail(Exit::usage, "this simulation does not fail: there is nothing to reduce");
+    return reduced_by([&](const sim::ShrinkOptions& options) -> Result<void> {
+        const auto shrunk = sim::shrink(tape, options);
+        if (!shrunk) return bad_input("this simulation does not fail: there is nothing to reduce");
         const std::chrono::duration<double> took = std::chrono::steady_clock::now() - begin;
         std::cout << (shrunk->verdict.ending == sim::Ending::crashed
                           ? sim::text_of(shrunk->tape, sim::text_of(shrunk->verdict))
                           : sim::as_scenario(shrunk->tape));
-        std::cerr << shrunk->tape.episodes.size() << " of " << tape->episodes.size()
+        std::cerr << shrunk->tape.episodes.size() << " of " << tape.episodes.size()
                   << " faults left after " << shrunk->lives << " simulations in " << took.count()
                   << " s" << (shrunk->minimal ? "" : "; not minimal: the run limit was reached")
                   << std::endl;
-        return Exit::ok;
+        return {};
     });
 }
 
-Exit explain_life(const RunArguments& asked) {
-    const auto tape = tape_of(asked);
-    if (!tape) return Exit::usage;
-    std::cout << sim::explained(*tape);
-    return Exit::ok;
+Result<void> explain_life(const RunArguments& asked) {
+    const auto tape = QUORATE_TRY(tape_of(asked));
+    std::cout << sim::explained(tape);
+    return {};
 }
 
 // A life is named by its seed or by a file that holds it.
-std::optional<sim::Tape> life_named(const RunArguments& asked, const std::string& name) {
+Result<sim::Tape> life_named(const RunArguments& asked, const std::string& name) {
     RunArguments one = asked;
     const bool seed = name.find_first_not_of("0123456789") == name.npos;
     if (seed)
@@ -85,13 +81,12 @@ std::optional<sim::Tape> life_named(const RunArguments& asked, const std::string
     return tape_of(one);
 }
 
-Exit diff(const RunArguments& asked) {
-    const auto a = life_named(asked, asked.lives.at(0));
-    const auto b = a ? life_named(asked, asked.lives.at(1)) : std::nullopt;
-    if (!a || !b) return Exit::usage;
-    const std::string difference = sim::first_difference(*a, *b);
+Result<void> diff(const RunArguments& asked) {
+    const sim::Tape a = QUORATE_TRY(life_named(asked, asked.lives.at(0)));
+    const sim::Tape b = QUORATE_TRY(life_named(asked, asked.lives.at(1)));
+    const std::string difference = sim::first_difference(a, b);
     std::cout << (difference.empty() ? "the simulations are identical\n" : difference);
-    return Exit::ok;
+    return {};
 }
 
 // The file itself, or all .scn files of a folder, sorted by name.
@@ -105,26 +100,20 @@ std::vector<std::filesystem::path> references_in(const std::string& path) {
     return files;
 }
 
-// nullopt: the arguments are invalid, and the error was printed.
-std::optional<std::vector<sim::Reference>> references_of(const RunArguments& asked) {
+Result<std::vector<sim::Reference>> references_of(const RunArguments& asked) {
     std::vector<sim::Reference> references;
     for (const std::filesystem::path& file : references_in(asked.reference)) {
         std::string why = "cannot be read";
         const auto text = text_in(file);
         auto one = text ? sim::reference_of(file.stem(), *text, why) : std::nullopt;
-        if (!one) {
-            fail(Exit::usage, file.string() + ": " + why);
-            return std::nullopt;
-        }
+        if (!one) return bad_input(why, file);
         references.push_back(std::move(*one));
     }
     if (!references.empty()) return references;
-    fail(Exit::usage,
-         asked.reference + ": no reference scenario found; specify a file or a folder");
-    return std::nullopt;
+    return bad_input("no reference scenario found; specify a file or a folder", asked.reference);
 }
 
-std::optional<sim::EnumerateOptions> boundaries_asked(const RunArguments& asked) {
+Result<sim::EnumerateOptions> boundaries_asked(const RunArguments& asked) {
     sim::EnumerateOptions options;
     options.pairs = asked.pairs;
     options.jobs = asked.jobs;
@@ -135,39 +124,37 @@ std::optional<sim::EnumerateOptions> boundaries_asked(const RunArguments& asked)
         std::string known;
         for (const sim::BoundaryFault& one : sim::boundary_faults())
             known += std::string(known.empty() ? "" : ", ") + one.name;
-        fail(Exit::usage, "--faults: \"" + name + "\" is not one of " + known);
-        return std::nullopt;
+        return bad_input("--faults: \"" + name + "\" is not one of " + known);
     }
     return options;
 }
 
-Exit enumerate(const RunArguments& asked) {
-    const auto options = boundaries_asked(asked);
-    const auto references = options ? references_of(asked) : std::nullopt;
-    if (!references) return Exit::usage;
-    const sim::EnumerateReport report = sim::enumerate(*references, *options);
+Result<int> enumerate(const RunArguments& asked) {
+    const auto options = QUORATE_TRY(boundaries_asked(asked));
+    const auto references = QUORATE_TRY(references_of(asked));
+    const sim::EnumerateReport report = sim::enumerate(references, options);
     std::cout << text_of(report) << '\n';
     if (asked.cells) std::cout << cells_text(report);
     for (const sim::BoundaryFailure& failure : report.failures)
         std::cout << text_of(failure);
     std::cout.flush();
-    return static_cast<Exit>(report.exit_code());
+    return report.exit_code();
 }
 
 // The product does not contain the seeded mistakes: they are in a program that only a developer's
 // build directory has.
-Exit mutants(const std::string& scenarios) {
+Result<void> mutants(const std::string& scenarios) {
     std::error_code error;
     const std::filesystem::path self = std::filesystem::read_symlink("/proc/self/exe", error);
     const std::filesystem::path build = self.parent_path().parent_path().parent_path();
     const std::string program = build / "tests/mutants/quorate-mutants";
     if (error || ::access(program.c_str(), X_OK) != 0)
-        return fail(Exit::usage,
-                    "the mutants are not built; in a checkout run: ninja -C build "
-                    "tests/mutants/quorate-mutants");
+        return bad_input(
+            "the mutants are not built; in a checkout run: ninja -C build "
+            "tests/mutants/quorate-mutants");
     ::execl(program.c_str(), program.c_str(), "--scenarios", scenarios.c_str(), "--jobs", "2",
             nullptr);
-    return fail(Exit::failed, program + " cannot be run");
+    return failure_of(FailureCause::other, program + " cannot be run");
 }
 
 }  // namespace
@@ -196,11 +183,11 @@ void add_sim_verbs(const Verb& program) {
         .excludes({"--trace", "--story", "--scenario"});
     one.add_option("--report", asked->report, "writes the simulation to this file as an HTML page")
         .excludes({"--trace", "--story", "--rewrite", "--check-determinism"});
-    one.runs([asked] { return run(*asked); });
+    one.runs_with_status([asked] { return run(*asked); });
     const Verb less =
         program.add_verb("shrink", "reduces a failing simulation to as few faults as possible");
     add_which(less);
-    less.runs([asked] { return shrink(*asked); });
+    less.runs_with_status([asked] { return shrink(*asked); });
     add_swarm_verbs(program);
     auto scenarios = std::make_shared<std::string>("scenarios");
     const Verb mistakes = program.add_verb(
@@ -218,7 +205,7 @@ void add_sim_verbs(const Verb& program) {
     every.add_flag("--pairs", asked->pairs, "also injects a second fault after the first");
     every.add_flag("--cells", asked->cells, "prints the outcome of each fault");
     every.add_option("--jobs", asked->jobs, "number of parallel simulations").in_range(1U, 256U);
-    every.runs([asked] { return enumerate(*asked); });
+    every.runs_with_status([asked] { return enumerate(*asked); });
     const Verb why =
         program.add_verb("explain", "shows which guarantee was violated and what each agent knew");
     add_which(why);

@@ -33,26 +33,26 @@ std::vector<fs::path> scenario_files(const std::vector<std::string>& named) {
     return files;
 }
 
-Exit run(Asked& asked) {
+Result<int> run(Asked& asked) {
     XvOptions& options = asked.options;
     if (asked.files.empty()) asked.files = {"scenarios/xv"};
     for (const std::string& one : asked.files)
         if (!fs::exists(one))
-            return fail(Exit::usage, one +
-                                         ": no such file; specify a scenario, or run this from the "
-                                         "directory that contains scenarios/xv");
+            return bad_input(one +
+                             ": no such file; specify a scenario, or run this from the "
+                             "directory that contains scenarios/xv");
     options.files = scenario_files(asked.files);
     const auto all = xv::releases_at_hand();
     for (const std::string& wanted : asked.etcd) {
         const xv::Release* release = xv::find_release(all, wanted);
         if (release == nullptr)
-            return fail(Exit::usage,
-                        "--etcd " + wanted + " is not installed; tools/etcd-versions builds it");
+            return bad_input("--etcd " + wanted +
+                             " is not installed; tools/etcd-versions builds it");
         options.releases.push_back(*release);
     }
     if (asked.etcd.empty()) options.releases = all;
     if (options.files.empty() || options.releases.empty())
-        return fail(Exit::usage, "there is nothing to run: no scenario, or no etcd");
+        return bad_input("there is nothing to run: no scenario, or no etcd");
     // The first Ctrl-C ends the run after the current scenarios, the second at once; etcd ends with
     // this process.
     std::signal(SIGINT, [](int) {
@@ -63,7 +63,7 @@ Exit run(Asked& asked) {
         std::cout << text_of(result) << std::endl;
     });
     std::cout << text_of(report) << std::endl;
-    return static_cast<Exit>(report.exit_code());
+    return report.exit_code();
 }
 
 }  // namespace
@@ -89,7 +89,7 @@ void add_xv(const Verb& program) {
         .in_range(1U, 64U);
     verb.add_flag("--trace", asked->options.trace, "prints every step");
     verb.add_flag("--keep", asked->options.keep, "keeps etcd's files; --trace prints where");
-    verb.runs([asked] { return run(*asked); });
+    verb.runs_with_status([asked] { return run(*asked); });
 }
 
 }  // namespace quorate::cli

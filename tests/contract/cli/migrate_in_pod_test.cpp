@@ -130,7 +130,7 @@ TEST_P(FromKineIn, EveryRevisionIsInEtcdBeforeTheFilesAreRenamed) {
     EXPECT_THAT(pod.said(), HasSubstr("notice Migrated: the migration to etcd is complete: "));
     for (const char* part : {"", "-wal", "-shm"})
         EXPECT_FALSE(fs::exists(file.string() + part)) << part;
-    EXPECT_EQ(replay_migration(migration::MigrationFiles(pod.volume), true), Exit::ok);
+    EXPECT_TRUE(replay_migration(migration::MigrationFiles(pod.volume), true));
 
     // The way back: nothing is missing in what was renamed.
     test::Kine kine(pod.dir.path(), test::kine_in(renamed));

@@ -11,7 +11,7 @@
 #include "adapters/places/pod/migration.hpp"
 #include "adapters/process/etcd_binary.hpp"
 #include "tests/support/environment.hpp"
-#include "tools/cli/exit.hpp"
+#include "tools/cli/failure.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -100,7 +100,9 @@ int run_replica(const Words& words) {
     const auto port_base = static_cast<std::uint16_t>(std::stoi(words[1]));
     PrintingPlace place(layout, config_at(layout, self, port_base), deployed_in(words));
     const auto ended = agent::run_agent(place, "test");
-    return static_cast<int>(ended ? Exit::ok : fail(ended.error().exit, ended.error().cause));
+    if (ended) return 0;
+    printed_now(ended.error().cause);
+    return static_cast<int>(ended.error().exit);
 }
 
 }  // namespace

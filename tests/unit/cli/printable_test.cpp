@@ -5,7 +5,7 @@
 #include <cstdio>
 #include <sstream>
 
-#include "tools/cli/exit.hpp"
+#include "tools/cli/failure.hpp"
 
 namespace quorate::cli {
 namespace {

@@ -49,11 +49,11 @@ class MemberAdoption {
     MemberAdoption(const EtcdUnit& unit, const machine::Layout& layout, AdoptionRequest request)
         : unit_(unit), layout_(layout), request_(std::move(request)) {}
 
-    Exit run() {
-        if (auto ready = prepare(); !ready) return fail(Exit::refused, ready.error());
+    Result<void> run() {
+        QUORATE_TRY(with_cause(FailureCause::refusal, prepare()));
         begin(request_.goal);
         for (;;) {
-            if (auto seen = observe(); !seen) return fail(Exit::failed, seen.error());
+            QUORATE_TRY(observe());
             const auto [step, because] = next_server_adoption_step(facts_);
             if (step == ServerAdoptionStep::finish) return finish();
             if (step == ServerAdoptionStep::give_up) return give_up(because);
@@ -115,15 +115,13 @@ class MemberAdoption {
         DiskReport data;
         if (!etcd_ || !disk::examine_etcd(etcd_->data_directory(), data, etcd_->wal_directory()))
             return {};
-        const auto binary = process::find_etcd(etcd_->start().command.front());
-        if (!binary) return tl::unexpected(binary.error());
+        const auto binary = QUORATE_TRY(process::find_etcd(etcd_->start().command.front()));
         const Version written = parse_version(data.cluster_version);
-        if (!binary_is_older(binary->version, written)) return {};
+        if (!binary_is_older(binary.version, written)) return {};
         return refused(
-            "is etcd " + to_text(binary->version) + ", and the cluster runs " +
-                minor_text(written) +
+            "is etcd " + to_text(binary.version) + ", and the cluster runs " + minor_text(written) +
                 " now; install that release there first, for example the etcd that Quorate runs",
-            binary->path);
+            binary.path);
     }
 
     void begin(Manager goal) {
@@ -366,13 +364,14 @@ class MemberAdoption {
         return step == ServerAdoptionStep::stop ? unit_.stop() : unit_.restart();
     }
 
-    Exit finish() {
+    Result<void> finish() {
         const std::string name = options_.name.empty() ? "this member" : options_.name;
         if (facts_.goal == Manager::quorate) return report_adoption(name);
         const bool was_removed = servers::is_marked_as_removed(layout_);
         if (auto released = release(); !released)
-            return fail(Exit::failed, text_of(released.error()) + "; " + unit_.name() +
-                                          " runs without Quorate. Repeat quorate adopt undo");
+            return failure_of(FailureCause::other,
+                              text_of(released.error()) + "; " + unit_.name() +
+                                  " runs without Quorate. Repeat quorate adopt undo");
         const std::string outcome =
             unit_.name() + " starts " + name + " without Quorate again" +
             (was_removed ? "; that member was removed, so it is stopped. Disable the unit, or move "
@@ -388,10 +387,10 @@ class MemberAdoption {
              : facts_.own_serves
                  ? ""
                  : ", and it does not serve; see journalctl --unit " + unit_.name());
-        if (cause_) return fail(Exit::failed, text_of(*cause_) + "; " + outcome);
+        if (cause_) return failure_of(FailureCause::other, text_of(*cause_) + "; " + outcome);
         std::cout << outcome << "\nQuorate's files are in "
                   << (layout_.root() / "set-aside").string() << std::endl;
-        return Exit::ok;
+        return {};
     }
 
     Result<void> release() {
@@ -421,27 +420,28 @@ class MemberAdoption {
         });
     }
 
-    Exit report_adoption(const std::string& name) const {
+    Result<void> report_adoption(const std::string& name) const {
         if (!is_adopting(record_)) await_settling();
         std::cout << name << " is adopted: " << adoption_progress(*record_) << ". "
                   << (is_adopting(record_) ? "Quorate replaces no member until all are."
                                            : "Quorate looks after the cluster; see quorate status.")
                   << std::endl;
-        return Exit::ok;
+        return {};
     }
 
-    Exit give_up(const std::string& because) const {
+    Result<void> give_up(const std::string& because) const {
         const std::string why = trouble_ ? text_of(*trouble_) : "it still " + shown_;
         const bool is_untouched = !facts_.is_claimed && !cause_ && facts_.configured != facts_.goal;
         if (cause_) warn(text_of(*cause_));
-        return fail(is_untouched ? Exit::refused : Exit::failed,
-                    because + ": " + why + "; " +
-                        (is_untouched ? unit_.name() + " is as before"
-                                      : std::string("repeat quorate adopt ") +
-                                            (facts_.goal == Manager::quorate ? "apply" : "undo")) +
-                        (facts_.goal == Manager::owner
-                             ? ". With --force, undo waits for no other member or agent"
-                             : ""));
+        return failure_of(
+            is_untouched ? FailureCause::refusal : FailureCause::other,
+            because + ": " + why + "; " +
+                (is_untouched ? unit_.name() + " is as before"
+                              : std::string("repeat quorate adopt ") +
+                                    (facts_.goal == Manager::quorate ? "apply" : "undo")) +
+                (facts_.goal == Manager::owner
+                     ? ". With --force, undo waits for no other member or agent"
+                     : ""));
     }
 
     // What may work later is tried until the time is over.
@@ -513,8 +513,8 @@ Result<void> put_agent_into(const EtcdUnit& unit, const machine::Layout& layout,
     return unit.start_quorate_with(words);
 }
 
-Exit hand_over_member(const EtcdUnit& unit, const machine::Layout& layout,
-                      AdoptionRequest request) {
+Result<void> hand_over_member(const EtcdUnit& unit, const machine::Layout& layout,
+                              AdoptionRequest request) {
     return MemberAdoption(unit, layout, std::move(request)).run();
 }
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "adapters/places/server/adopting.hpp"
-#include "tools/cli/exit.hpp"
+#include "tools/cli/failure.hpp"
 #include "tools/quorate/adopt/plan.hpp"
 
 namespace quorate::cli {
@@ -29,7 +29,8 @@ std::vector<std::string> run_words(const EtcdUnit& unit, const machine::Layout& 
 Result<void> put_agent_into(const EtcdUnit& unit, const machine::Layout& layout,
                             const agent::OwnersEtcd& etcd, ServiceUser user);
 
-// Prints its steps, and every failure.
-Exit hand_over_member(const EtcdUnit& unit, const machine::Layout& layout, AdoptionRequest request);
+// Prints its steps.
+Result<void> hand_over_member(const EtcdUnit& unit, const machine::Layout& layout,
+                              AdoptionRequest request);
 
 }  // namespace quorate::cli

@@ -167,14 +167,16 @@ Result<agent::OwnersEtcd> describe_new_member(const EtcdUnit& unit,
 }
 
 // A machine that has become a server keeps its files, so that the command can be repeated.
-Exit withdraw(const EtcdUnit& unit, const machine::Layout& layout, Exit exit) {
-    if (is_server(layout)) return exit;
+Result<void> withdraw(const EtcdUnit& unit, const machine::Layout& layout, Failure why) {
+    if (why.cause == FailureCause::input) why.cause = FailureCause::refusal;
+    const auto withdrawn = printed_now(why);
+    if (is_server(layout)) return withdrawn;
     std::error_code not_empty;
     std::filesystem::remove(layout.root(), not_empty);
     for (const Result<void>& undone :
          {unit.start_etcd_itself(), unit.forget_failures(), forget_service()})
         if (!undone) warn(text_of(undone.error()));
-    return exit;
+    return withdrawn;
 }
 
 Result<void> require_root_password(const machine::Layout& layout) {
@@ -193,47 +195,42 @@ Result<void> require_root_password(const machine::Layout& layout) {
     return {};
 }
 
-Exit start_new_member(const EtcdUnit& unit, const agent::OwnersAccess& access,
-                      ServerArguments& server, Span timeout) {
+Result<void> start_new_member(const EtcdUnit& unit, const agent::OwnersAccess& access,
+                              ServerArguments& server, Span timeout) {
     const machine::Layout layout = home_at(server.dir);
-    const auto etcd = describe_new_member(unit, access, server, timeout);
-    if (!etcd) return withdraw(unit, layout, fail(Exit::refused, etcd.error()));
+    const auto etcd =
+        with_cause(FailureCause::refusal, describe_new_member(unit, access, server, timeout));
+    if (!etcd) return withdraw(unit, layout, etcd.error());
     if (const auto outcome = start_server(server); !outcome)
-        return withdraw(unit, layout,
-                        outcome.error() == Exit::usage ? Exit::refused : outcome.error());
-    const auto start = [&]() -> Result<void> {
-        const ServiceUser user = QUORATE_TRY(unit.user());
-        QUORATE_TRY(put_agent_into(unit, layout, *etcd, user));
-        QUORATE_TRY(unit.enable());
-        return unit.restart();
-    };
-    const auto started = start();
-    return started ? Exit::ok : fail(Exit::failed, started.error());
+        return withdraw(unit, layout, outcome.error());
+    const ServiceUser user = QUORATE_TRY(unit.user());
+    QUORATE_TRY(put_agent_into(unit, layout, *etcd, user));
+    QUORATE_TRY(unit.enable());
+    return unit.restart();
 }
 
 }  // namespace
 
-Exit add_member(const EtcdUnit& unit, const agent::OwnersAccess& access, ServerArguments server,
-                Span timeout) {
+Result<void> add_member(const EtcdUnit& unit, const agent::OwnersAccess& access,
+                        ServerArguments server, Span timeout) {
     const machine::Layout layout = home_at(server.dir);
-    if (auto fits = check_machine(unit, access, layout, server.founds); !fits)
-        return fail(Exit::refused, fits.error());
-    if (auto same = is_server(layout) ? check_is_repeated(layout, access, server) : Result<void>();
-        !same)
-        return fail(Exit::refused, same.error());
+    QUORATE_TRY(
+        with_cause(FailureCause::refusal, check_machine(unit, access, layout, server.founds)));
+    QUORATE_TRY(with_cause(FailureCause::refusal, is_server(layout)
+                                                      ? check_is_repeated(layout, access, server)
+                                                      : Result<void>()));
     const std::string drop_in = read_file(unit.drop_in()).value_or(std::nullopt).value_or("");
     if (drop_in.empty() || drop_in.find(describe_option) != std::string::npos) {
-        if (const Exit exit = start_new_member(unit, access, server, timeout); exit != Exit::ok)
-            return exit;
+        QUORATE_TRY(start_new_member(unit, access, server, timeout));
     } else if (const auto state = unit.state(); state && state->running == Manager::none) {
-        if (auto started = unit.restart(); !started) return fail(Exit::failed, started.error());
+        QUORATE_TRY(unit.restart());
     }
-    if (const Exit exit = await_vote(layout, timeout, unit.name()); exit != Exit::ok) return exit;
-    if (!server.founds) return Exit::ok;
+    QUORATE_TRY(await_vote(layout, timeout, unit.name()));
+    if (!server.founds) return {};
     if (auto required = require_root_password(layout); !required)
-        return fail(Exit::failed, text_of(required.error()) + "; repeat the command");
-    const auto invited = print_invitation(layout, hours(1));
-    return invited ? Exit::ok : fail(Exit::failed, invited.error());
+        return failure_of(FailureCause::other, text_of(required.error()) + "; repeat the command");
+    QUORATE_TRY(print_invitation(layout, hours(1)));
+    return {};
 }
 
 Result<void> describe_start(const agent::OwnersEtcd& etcd) {

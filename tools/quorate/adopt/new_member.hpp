@@ -2,16 +2,16 @@
 // The unit gives the member its name, its URLs, its certificates and all other options.
 #pragma once
 
-#include "tools/cli/exit.hpp"
+#include "tools/cli/failure.hpp"
 #include "tools/quorate/adopt/unit.hpp"
 #include "tools/quorate/server/start.hpp"
 
 namespace quorate::cli {
 
-// `server`: where and how to found or join. It may be repeated after it was killed, and prints
-// every failure. After a refusal the unit is as before.
-Exit add_member(const EtcdUnit& unit, const agent::OwnersAccess& access, ServerArguments server,
-                Span timeout);
+// `server`: where and how to found or join. It may be repeated after it was killed. After a refusal
+// the unit is as before.
+Result<void> add_member(const EtcdUnit& unit, const agent::OwnersAccess& access,
+                        ServerArguments server, Span timeout);
 
 // Only systemd knows what a unit's variables and specifiers come to. So add_member() starts the
 // unit once with `quorate adopt run --describe`, which calls this and ends.

@@ -66,7 +66,7 @@ Result<checkup::Checkup> check_subject(const CheckArguments& arguments) {
     return checkup::judge(etcd);
 }
 
-Exit print_checkup(const CheckArguments& arguments, const checkup::Checkup& result) {
+Result<void> print_checkup(const CheckArguments& arguments, const checkup::Checkup& result) {
     if (!printed(arguments.format, {{"findings", findings_json(result.findings)},
                                     {"unchecked", findings_json(result.unchecked)}})) {
         for (const auto& [check, evidence, next_step] : result.findings)
@@ -76,29 +76,26 @@ Exit print_checkup(const CheckArguments& arguments, const checkup::Checkup& resu
         std::cout << "findings: " << result.findings.size()
                   << "; not checked: " << result.unchecked.size() << std::endl;
     }
-    return result.findings.empty() ? Exit::ok : Exit::findings;
+    if (result.findings.empty()) return {};
+    return already_printed(FailureCause::findings);
 }
 
-Exit check_cluster(const CheckArguments& arguments) {
-    const auto target = find_remote(arguments, Needs::agents);
-    if (!target) return target.error();
-    const auto status = target->status();
-    if (!status) return target->print_failure(status.error());
-    if (std::ranges::none_of(status->members, [](const auto& one) { return bool(one.agent); }))
-        return fail(Exit::unreachable, "no agent answers; see " + target->command("status"));
-    return print_checkup(arguments, checkup::judge(*status));
+Result<void> check_cluster(const CheckArguments& arguments) {
+    const auto target = QUORATE_TRY(find_remote(arguments, Needs::agents));
+    const auto status = QUORATE_TRY(target->status());
+    if (std::ranges::none_of(status.members, [](const auto& one) { return bool(one.agent); }))
+        return failure_of(FailureCause::unreachable,
+                          "no agent answers; see " + target->command("status"));
+    return print_checkup(arguments, checkup::judge(status));
 }
 
-Exit run_check(const CheckArguments& arguments) {
+Result<void> run_check(const CheckArguments& arguments) {
     if (arguments.endpoint.empty() && arguments.data.empty() && arguments.snapshot.empty())
         return check_cluster(arguments);
     for (const std::string& path : {arguments.data, arguments.snapshot})
         if (!path.empty() && !present(path))
-            return fail(Exit::usage, path + ": does not exist; check the path");
-    const auto result = check_subject(arguments);
-    if (result) return print_checkup(arguments, *result);
-    return fail(result.error().kind == FailureKind::refused ? Exit::refused : Exit::unreachable,
-                result.error());
+            return bad_input(path + ": does not exist; check the path");
+    return print_checkup(arguments, QUORATE_TRY(from_cluster(check_subject(arguments))));
 }
 
 Verb add_check_verb(const Verb& program, const std::shared_ptr<CheckArguments>& arguments) {

@@ -73,56 +73,50 @@ std::string usage_text(const revisions::Usage& usage) {
                       std::to_string(usage.compacted.value) + "\n");
 }
 
-Exit print_usage(const UsageArguments& arguments, const Scratch& scratch) {
-    const auto usage = revisions::read_usage(scratch / "db", arguments.prefix, scratch / "parts");
-    if (!usage)
-        return fail(usage.error().kind == FailureKind::refused ? Exit::snapshot : Exit::failed,
-                    usage.error());
-    if (!printed(arguments.format, usage_json(*usage)))
-        std::cout << usage_text(*usage) << std::flush;
-    return Exit::ok;
+Result<void> print_usage(const UsageArguments& arguments, const Scratch& scratch) {
+    const auto usage = QUORATE_TRY(with_cause_by_kind(
+        FailureCause::snapshot, FailureCause::other,
+        revisions::read_usage(scratch / "db", arguments.prefix, scratch / "parts")));
+    if (!printed(arguments.format, usage_json(usage))) std::cout << usage_text(usage) << std::flush;
+    return {};
 }
 
 // Only a snapshot shows the history with its sizes.
-Exit usage_of_member(const UsageArguments& arguments, const Result<ServingMember>& member,
-                     const Scratch& scratch) {
-    if (!member)
-        return fail(member.error().kind == FailureKind::refused ? Exit::refused : Exit::unreachable,
-                    member.error());
-    if (auto made = make_directory(scratch.path()); !made) return fail(Exit::failed, made.error());
+Result<void> usage_of_member(const UsageArguments& arguments, const Result<ServingMember>& member,
+                             const Scratch& scratch) {
+    if (!member) return from_cluster(member.error());
+    QUORATE_TRY(make_directory(scratch.path()));
     const Bytes size = member->client->status(seconds(30)).db_size;
     // The disk may be that of running members. The parts take less than half as much again.
-    if (auto room = check_room(scratch.path(), size.value + size.value / 2); !room)
-        return fail(Exit::failed, room.error());
+    QUORATE_TRY(check_room(scratch.path(), size.value + size.value / 2));
     const auto copied = member->client->snapshot(scratch / "db", usage_download_max);
     const std::string no_snapshot = member->origin.member + ": sent no snapshot: ";
     if (const auto* refusal = std::get_if<Refused>(&copied))
-        return fail(Exit::refused,
-                    no_snapshot + refusal->text +
-                        (etcd::is_about_users(*refusal) ? "; use a user with the role root"
-                                                        : "; try again"));
+        return failure_of(FailureCause::refusal,
+                          no_snapshot + refusal->text +
+                              (etcd::is_about_users(*refusal) ? "; use a user with the role root"
+                                                              : "; try again"));
     if (const auto* unclear = std::get_if<Unknown>(&copied))
-        return fail(Exit::failed, no_snapshot + unclear->text + "; try again");
+        return failure_of(FailureCause::other, no_snapshot + unclear->text + "; try again");
     return print_usage(arguments, scratch);
 }
 
-Exit usage_of_snapshot(const UsageArguments& arguments, const Scratch& scratch) {
+Result<void> usage_of_snapshot(const UsageArguments& arguments, const Scratch& scratch) {
     if (!present(arguments.snapshot))
-        return fail(Exit::usage, arguments.snapshot + ": no such file; check the path");
-    if (auto made = make_directory(scratch.path()); !made) return fail(Exit::failed, made.error());
+        return bad_input(arguments.snapshot + ": no such file; check the path");
+    QUORATE_TRY(make_directory(scratch.path()));
     const auto unpacked =
         revisions::unpack_backup(arguments.snapshot, scratch / "db", {scratch / "unpacked"});
     if (unpacked) return print_usage(arguments, scratch);
     Failure fault = unpacked.error();
-    if (fault.kind != FailureKind::refused) return fail(Exit::failed, fault);
+    if (fault.kind != FailureKind::refused) return tl::unexpected(fault);
     if (fault.what.find("; ") == std::string::npos) fault.what += "; use another snapshot";
-    return fail(Exit::snapshot, fault);
+    return failure_of(FailureCause::snapshot, fault);
 }
 
-Exit show_usage(const UsageArguments& arguments) {
+Result<void> show_usage(const UsageArguments& arguments) {
     if (arguments.endpoint.empty() && arguments.snapshot.empty()) {
-        const auto target = find_remote(arguments, Needs::agents);
-        if (!target) return target.error();
+        const auto target = QUORATE_TRY(find_remote(arguments, Needs::agents));
         const Scratch scratch(scratch_path(workplace_of(*target), "usage"));
         return usage_of_member(arguments, target->member(MemberChoice::any), scratch);
     }

@@ -144,29 +144,26 @@ void print_pod_adoption_plan(const Cluster& cluster, const PodAdoptionPlan& plan
     std::cout << std::flush;
 }
 
-Exit plan_adoption_of_pods(const PodAdoptionArguments& arguments) {
-    const auto cluster = Cluster::find(arguments, Cluster::Among::all);
-    if (!cluster) return cluster.error();
-    const auto plan = plan_pod_adoption(*cluster, arguments);
-    if (!plan) return print_failure(plan.error());
-    print_pod_adoption_plan(*cluster, *plan, arguments.format);
-    return Exit::ok;
+Result<void> plan_adoption_of_pods(const PodAdoptionArguments& arguments) {
+    const auto cluster = QUORATE_TRY(Cluster::find(arguments, Cluster::Among::all));
+    const auto plan = QUORATE_TRY(from_cluster(plan_pod_adoption(cluster, arguments)));
+    print_pod_adoption_plan(cluster, plan, arguments.format);
+    return {};
 }
 
-Exit name_rollback(const CommonArguments& arguments) {
-    const auto cluster = Cluster::find(arguments);
-    if (!cluster) return cluster.error();
-    if (!runs_owners_etcd(*cluster))
-        return fail(Exit::refused,
-                    cluster->name() + ": is not adopted, so there is nothing to undo");
-    const std::string space = " --namespace " + cluster->space();
-    return fail(Exit::usage,
-                "adopt undo: Helm does that. Find the last revision with the former "
-                "chart in helm history " +
-                    release_name(*cluster) + space + ", and run helm rollback " +
-                    release_name(*cluster) + " REVISION" + space +
-                    ". If one member has lost its data, you can instead remove it with etcdctl "
-                    "member remove, and delete its pod");
+Result<void> name_rollback(const CommonArguments& arguments) {
+    const auto cluster = QUORATE_TRY(Cluster::find(arguments));
+    if (!runs_owners_etcd(cluster))
+        return failure_of(FailureCause::refusal,
+                          cluster.name() + ": is not adopted, so there is nothing to undo");
+    const std::string space = " --namespace " + cluster.space();
+    return bad_input(
+        "adopt undo: Helm does that. Find the last revision with the former "
+        "chart in helm history " +
+        release_name(cluster) + space + ", and run helm rollback " + release_name(cluster) +
+        " REVISION" + space +
+        ". If one member has lost its data, you can instead remove it with etcdctl "
+        "member remove, and delete its pod");
 }
 
 }  // namespace

@@ -25,9 +25,9 @@ std::filesystem::path directory_of_store(const std::string& place) {
 }
 
 Result<std::optional<Pod>> pod_of_backup(const Cluster& cluster) {
-    const auto listed = cluster.get({"pods", "--selector", cluster.name() + "-backup"});
-    if (!listed) return tl::unexpected(listed.error());
-    for (const Json& pod : field(*listed, "/items"))
+    const auto listed =
+        QUORATE_TRY(cluster.get({"pods", "--selector", cluster.name() + "-backup"}));
+    for (const Json& pod : field(listed, "/items"))
         if (field(pod, "/metadata/deletionTimestamp").is_null())
             return std::optional(Pod{{}, text_field(pod, "/metadata/name"), pod});
     return unavailable(
@@ -68,19 +68,19 @@ Result<std::optional<Pod>> pod_with_store(const Cluster& cluster, const std::str
 }
 
 // `command` prints the snapshot. The hash at its end shows whether all of it has arrived.
-Exit download(const Cluster& cluster, const Pod& pod, const Words& command, const std::string& to) {
-    if (present(to)) return fail(Exit::usage, to + ": already exists");
+Result<void> download(const Cluster& cluster, const Pod& pod, const Words& command,
+                      const std::string& to) {
+    if (present(to)) return bad_input(to + ": already exists");
     const Scratch part(to + ".part");
     const FileDescriptor file(create_private_file(part.path()));
-    if (file.get() < 0) return fail(Exit::failed, failed("create", errno, part.path()).value());
-    if (const auto copied = cluster.exec(pod, command, file.get()); !copied)
-        return print_failure(copied.error());
+    if (file.get() < 0) return failed("create", errno, part.path());
+    QUORATE_TRY(cluster.exec(pod, command, file.get()));
     if (auto whole = revisions::unpack_snapshot(part.path(), to); !whole)
-        return fail(Exit::failed,
-                    "the download is incomplete: " + whole.error().what + "; try again");
+        return failure_of(FailureCause::other,
+                          "the download is incomplete: " + whole.error().what + "; try again");
     std::cout << "written to " << to << "; to restore it: etcdutl snapshot restore " << to
               << std::endl;
-    return Exit::ok;
+    return {};
 }
 
 }  // namespace
@@ -122,37 +122,34 @@ void use_key_of_backup(const Cluster& cluster, const std::string& place) {
 
 Result<void> reach_store(const Cluster& cluster, const std::string& place) {
     use_key_of_backup(cluster, place);
-    const auto pod = pod_with_store(cluster, place);
-    if (!pod) return tl::unexpected(pod.error());
-    if (!*pod) return {};
-    if (const std::string trouble = trouble_of((*pod)->object); !trouble.empty())
-        return unavailable(trouble, (*pod)->name);
-    store::reach_through(place, cluster.exec_command(**pod, {"quorate", "backup", "serve", place}));
+    const auto pod = QUORATE_TRY(pod_with_store(cluster, place));
+    if (!pod) return {};
+    if (const std::string trouble = trouble_of(pod->object); !trouble.empty())
+        return unavailable(trouble, pod->name);
+    store::reach_through(place, cluster.exec_command(*pod, {"quorate", "backup", "serve", place}));
     return {};
 }
 
-std::optional<Exit> run_at_store(const CommonArguments& arguments, Words words) {
+Result<bool> run_at_store(const CommonArguments& arguments, Words words) {
     const std::string place = words.at(1);
     const bool names_cluster = !arguments.name.empty() || !arguments.passed.empty();
-    if (!may_be_in_a_pod(place) && !(names_cluster && lacks_key_for(place))) return std::nullopt;
-    const auto cluster = Cluster::find(arguments);
-    if (!cluster) return cluster.error();
-    use_key_of_backup(*cluster, place);
-    const auto pod = pod_with_store(*cluster, place);
-    if (!pod) return print_failure(pod.error());
-    if (!*pod) return std::nullopt;
+    if (!may_be_in_a_pod(place) && !(names_cluster && lacks_key_for(place))) return false;
+    const auto cluster = QUORATE_TRY(Cluster::find(arguments));
+    use_key_of_backup(cluster, place);
+    const auto pod = QUORATE_TRY(from_cluster(pod_with_store(cluster, place)));
+    if (!pod) return false;
     // A private key stays on this machine, so the data comes here instead.
     if (const auto key = std::ranges::find(words, "--identity");
         key != words.end() && present(*std::next(key))) {
-        const auto reached = reach_store(*cluster, place);
-        if (reached) return std::nullopt;
-        return print_failure(reached.error());
+        QUORATE_TRY(from_cluster(reach_store(cluster, place)));
+        return false;
     }
     const bool gets = words.front() == "get";
     const std::string to = gets ? std::exchange(words.back(), "-") : "";
     words.insert(words.begin(), {"quorate", "snapshot"});
-    if (gets) return download(*cluster, **pod, words, to);
-    return print_failure(cluster->become(**pod, words));
+    if (!gets) return from_cluster(cluster.become(*pod, words));
+    QUORATE_TRY(download(cluster, *pod, words, to));
+    return true;
 }
 
 }  // namespace quorate::cli::kubectl

@@ -22,6 +22,6 @@ Result<void> reach_store(const Cluster& cluster, const std::string& place);
 
 // As Locator::run_at_store(). Finds the cluster only for a store that may be in a pod, or for the
 // key of its backup if the arguments say where the cluster is.
-std::optional<Exit> run_at_store(const CommonArguments& arguments, Words words);
+Result<bool> run_at_store(const CommonArguments& arguments, Words words);
 
 }  // namespace quorate::cli::kubectl

@@ -64,27 +64,24 @@ Result<Json> list_of(const Cluster& cluster) {
 
 Result<std::optional<ClusterRecord>> record_of(const Cluster& cluster) {
     const kube::Names names{cluster.name(), cluster.space()};
-    auto object = cluster.get({"configmap", kube::record_of(names).name});
-    if (!object) return tl::unexpected(object.error());
-    return kube::record_in(*object, names);
+    auto object = QUORATE_TRY(cluster.get({"configmap", kube::record_of(names).name}));
+    return kube::record_in(object, names);
 }
 
 struct MembersArguments : CommonArguments {
     OutputFormat format;
 };
 
-Exit members(const MembersArguments& arguments) {
-    const auto cluster = Cluster::find(arguments);
-    if (!cluster) return cluster.error();
-    const auto record = record_of(*cluster);
-    if (!record) return print_failure(record.error());
-    const auto list = list_of(*cluster);
-    const Roster roster = roster_of(cluster->name(), list ? *list : Json(), **record);
+Result<void> members(const MembersArguments& arguments) {
+    const auto cluster = QUORATE_TRY(Cluster::find(arguments));
+    const auto record = QUORATE_TRY(from_cluster(record_of(cluster)));
+    const auto list = list_of(cluster);
+    const Roster roster = roster_of(cluster.name(), list ? *list : Json(), *record);
     if (!printed(arguments.format, json_of(roster)))
         std::cout << render_roster(roster) << std::flush;
     // The record alone is useful too: a recovery is based on it.
-    if (!list) return print_failure(list.error());
-    return Exit::ok;
+    if (!list) return from_cluster(list.error());
+    return {};
 }
 
 }  // namespace

@@ -40,45 +40,40 @@ struct ResumeArguments : CommonArguments {
     std::optional<std::uint32_t> replicas;
 };
 
-Exit pause(const CommonArguments& arguments) {
-    const auto cluster = Cluster::find(arguments);
-    if (!cluster) return cluster.error();
-    if (cluster->replicas() == 0) {
-        std::cout << cluster->name() << " is already paused" << std::endl;
-        return Exit::ok;
+Result<void> pause(const CommonArguments& arguments) {
+    const auto cluster = QUORATE_TRY(Cluster::find(arguments));
+    if (cluster.replicas() == 0) {
+        std::cout << cluster.name() << " is already paused" << std::endl;
+        return {};
     }
-    if (const std::string why = loses_data(cluster->statefulset()); !why.empty())
-        return fail(Exit::refused, cluster->name() + " cannot be paused: " + why);
-    const auto scaled = cluster->scale(
-        cluster->statefulset(), 0, {{replicas_before_pause, std::to_string(cluster->replicas())}});
-    if (!scaled) return print_failure(scaled.error());
-    std::cout << cluster->name() << " is pausing: its " << cluster->replicas()
+    if (const std::string why = loses_data(cluster.statefulset()); !why.empty())
+        return failure_of(FailureCause::refusal, cluster.name() + " cannot be paused: " + why);
+    QUORATE_TRY(cluster.scale(cluster.statefulset(), 0,
+                              {{replicas_before_pause, std::to_string(cluster.replicas())}}));
+    std::cout << cluster.name() << " is pausing: its " << cluster.replicas()
               << " replicas will stop, but members and data are kept; resume with "
-              << cluster->command("resume") << std::endl;
-    return Exit::ok;
+              << cluster.command("resume") << std::endl;
+    return {};
 }
 
-Exit resume(const ResumeArguments& arguments) {
-    const auto cluster = Cluster::find(arguments);
-    if (!cluster) return cluster.error();
-    if (cluster->replicas() > 0) {
-        std::cout << cluster->name() << " is not paused: " << cluster->replicas()
+Result<void> resume(const ResumeArguments& arguments) {
+    const auto cluster = QUORATE_TRY(Cluster::find(arguments));
+    if (cluster.replicas() > 0) {
+        std::cout << cluster.name() << " is not paused: " << cluster.replicas()
                   << " replicas are desired" << std::endl;
-        return Exit::ok;
+        return {};
     }
     const auto replicas =
-        arguments.replicas ? arguments.replicas : remembered_in(cluster->statefulset());
+        arguments.replicas ? arguments.replicas : remembered_in(cluster.statefulset());
     if (!replicas)
-        return fail(
-            Exit::usage,
-            cluster->name() +
-                " was not paused by this command; pass the previous replica count with --replicas "
-                "(see kubectl quorate members): a lower count would remove members");
-    const auto scaled =
-        cluster->scale(cluster->statefulset(), *replicas, {{replicas_before_pause, nullptr}});
-    if (!scaled) return print_failure(scaled.error());
-    std::cout << cluster->name() << " is resuming with " << *replicas << " replicas" << std::endl;
-    return Exit::ok;
+        return bad_input(
+            cluster.name() +
+            " was not paused by this command; pass the previous replica count with --replicas "
+            "(see kubectl quorate members): a lower count would remove members");
+    QUORATE_TRY(
+        cluster.scale(cluster.statefulset(), *replicas, {{replicas_before_pause, nullptr}}));
+    std::cout << cluster.name() << " is resuming with " << *replicas << " replicas" << std::endl;
+    return {};
 }
 
 }  // namespace

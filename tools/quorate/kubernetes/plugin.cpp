@@ -43,7 +43,7 @@ void add_verbs(const Verb& program) {
     add_auth(program, kubectl_locator);
     add_helm_upgrade(program, kubectl_locator);
     program.add_verb("set", "names the helm command that changes a setting")
-        .passes_on([](const auto&) { return fail(Exit::usage, set_with_helm); });
+        .passes_on([](const auto&) { return bad_input(set_with_helm); });
     add_version(program);
 }
 

@@ -13,7 +13,7 @@ namespace {
 struct PolicyArguments : CommonArguments {
     std::string policy;  // "parallel" or "ordered"
     std::string token;   // empty: only the plan
-    std::string timeout = "2m";
+    Duration timeout = "2m";
 };
 
 std::string in_kubernetes(const std::string& policy) {
@@ -38,44 +38,39 @@ void print_plan(const Cluster& cluster, const PolicyArguments& arguments, const 
               << " --apply " << policy_token(cluster.statefulset(), policy) << std::endl;
 }
 
-Exit finish_policy(const Cluster& cluster) {
-    const auto change = unfinished_change(cluster);
-    if (!change) return print_failure(change.error());
-    const auto cleared = *change ? clear_change(cluster) : Result<void>();
-    return cleared ? Exit::ok : print_failure(cleared.error());
+Result<void> finish_policy(const Cluster& cluster) {
+    const auto change = QUORATE_TRY(unfinished_change(cluster));
+    return change ? clear_change(cluster) : Result<void>();
 }
 
-Exit apply_policy(const Cluster& cluster, const PolicyArguments& arguments, Span wait) {
+Result<void> apply_policy(const Cluster& cluster, const PolicyArguments& arguments, Span wait) {
     const std::string policy = in_kubernetes(arguments.policy);
     if (arguments.token != policy_token(cluster.statefulset(), policy))
-        return fail(Exit::refused, "the token does not match the current plan; run " +
-                                       cluster.command("policy " + arguments.policy) + " again");
+        return failure_of(FailureCause::refusal, "the token does not match the current plan; run " +
+                                                     cluster.command("policy " + arguments.policy) +
+                                                     " again");
     const UnfinishedChange change{{"policy", arguments.policy},
                                   recreated(cluster.statefulset(), policy)};
-    if (const Exit done = check_replacement(cluster, change.statefulset); done != Exit::ok)
-        return done;
-    const Exit done = replace_statefulset(cluster, change, wait);
-    return done == Exit::ok ? finish_policy(cluster) : done;
+    QUORATE_TRY(check_replacement(cluster, change.statefulset));
+    QUORATE_TRY(replace_statefulset(cluster, change, wait));
+    return finish_policy(cluster);
 }
 
-Exit policy(const PolicyArguments& arguments) {
-    const auto wait = duration_of("--timeout", arguments.timeout);
-    if (!wait) return Exit::usage;
-    const auto cluster = find_for_change(arguments, "policy", *wait);
-    if (!cluster) return cluster.error();
+Result<void> policy(const PolicyArguments& arguments) {
+    const auto cluster = QUORATE_TRY(find_for_change(arguments, "policy", arguments.timeout));
     const std::string policy = in_kubernetes(arguments.policy);
-    if (cluster->statefulset().value("/spec/podManagementPolicy"_json_pointer, "") == policy) {
-        std::cout << cluster->name() << " has " << policy << " already" << std::endl;
-        return finish_policy(*cluster);
+    if (cluster.statefulset().value("/spec/podManagementPolicy"_json_pointer, "") == policy) {
+        std::cout << cluster.name() << " has " << policy << " already" << std::endl;
+        return finish_policy(cluster);
     }
-    if (const std::string refusal = policy_refusal(cluster->statefulset()); !refusal.empty())
-        return fail(Exit::refused, cluster->name() + ": " + refusal);
-    if (const std::string why = pods_refusal(states_of(cluster->pods())); !why.empty())
-        return fail(Exit::refused, cluster->name() + ": " + why);
-    const PodStates kept = kept_in(states_of(cluster->pods()));
-    if (!arguments.token.empty()) return apply_policy(*cluster, arguments, *wait);
-    print_plan(*cluster, arguments, kept);
-    return Exit::ok;
+    if (const std::string refusal = policy_refusal(cluster.statefulset()); !refusal.empty())
+        return failure_of(FailureCause::refusal, cluster.name() + ": " + refusal);
+    if (const std::string why = pods_refusal(states_of(cluster.pods())); !why.empty())
+        return failure_of(FailureCause::refusal, cluster.name() + ": " + why);
+    const PodStates kept = kept_in(states_of(cluster.pods()));
+    if (!arguments.token.empty()) return apply_policy(cluster, arguments, arguments.timeout);
+    print_plan(cluster, arguments, kept);
+    return {};
 }
 
 }  // namespace

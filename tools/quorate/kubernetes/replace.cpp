@@ -31,7 +31,7 @@ std::string line_to_continue(const Cluster& cluster, const UnfinishedChange& cha
     return line;
 }
 
-Exit verify_pods(const Cluster& cluster, Polling& polling) {
+Result<void> verify_pods(const Cluster& cluster, Polling& polling) {
     const PodStates kept = kept_in(states_of(cluster.pods()));
     std::string lost;
     const bool owned = polling.until([&] {
@@ -43,20 +43,20 @@ Exit verify_pods(const Cluster& cluster, Polling& polling) {
         return !lost.empty() || all_owned(kept, now, text_field(*statefulset, "/metadata/uid"));
     });
     if (!lost.empty())
-        return fail(Exit::failed, lost +
-                                      ": something else restarted the pod during the change; see " +
-                                      cluster.command("status"));
+        return failure_of(FailureCause::other,
+                          lost + ": something else restarted the pod during the change; see " +
+                              cluster.command("status"));
     if (!owned)
-        return fail(Exit::timed_out,
-                    cluster.name() +
-                        " has not adopted all pods yet; see kubectl describe statefulset " +
-                        cluster.name() + cluster.spoken().flags);
+        return failure_of(FailureCause::timed_out,
+                          cluster.name() +
+                              " has not adopted all pods yet; see kubectl describe statefulset " +
+                              cluster.name() + cluster.spoken().flags);
     std::cout << "all " << kept.size() << " pods kept running without a restart" << std::endl;
-    return Exit::ok;
+    return {};
 }
 
 // The deletion of the old StatefulSet may be under way or over.
-Exit create_replacement(const Cluster& cluster, const UnfinishedChange& change, Span wait) {
+Result<void> create_replacement(const Cluster& cluster, const UnfinishedChange& change, Span wait) {
     Polling polling = polling_of_controllers(wait);
     const std::string uid = text_field(cluster.statefulset(), "/metadata/uid");
     const std::string to_continue =
@@ -66,8 +66,8 @@ Exit create_replacement(const Cluster& cluster, const UnfinishedChange& change, 
         return now && (now->is_null() || text_field(*now, "/metadata/uid") != uid);
     });
     if (!gone)
-        return fail(Exit::timed_out,
-                    "the deletion did not finish in " + quorate::to_text(wait) + to_continue);
+        return failure_of(FailureCause::timed_out,
+                          "the deletion did not finish in " + quorate::to_text(wait) + to_continue);
     std::cout << "deleted the StatefulSet, but not its pods" << std::endl;
     const Json wanted = recreated(change.statefulset);
     std::string refusal;
@@ -79,16 +79,16 @@ Exit create_replacement(const Cluster& cluster, const UnfinishedChange& change, 
         return created.is_object();
     });
     if (!exists)
-        return fail(Exit::failed, cluster.name() + " was deleted but could not be recreated: " +
-                                      refusal + to_continue);
-    if (auto noted = note_change(cluster, {change.command, nullptr}); !noted)
-        return print_failure(noted.error());
+        return failure_of(
+            FailureCause::other,
+            cluster.name() + " was deleted but could not be recreated: " + refusal + to_continue);
+    QUORATE_TRY(note_change(cluster, {change.command, nullptr}));
     for (const char* fixed : {"/spec/podManagementPolicy", "/spec/volumeClaimTemplates"})
         if (field(created, fixed) != field(wanted, fixed))
-            return fail(Exit::refused,
-                        "another program created the StatefulSet first, with other settings; "
-                        "suspend that program" +
-                            to_continue);
+            return failure_of(FailureCause::refusal,
+                              "another program created the StatefulSet first, with other settings; "
+                              "suspend that program" +
+                                  to_continue);
     std::cout << "created the new StatefulSet" << std::endl;
     return verify_pods(cluster, polling);
 }
@@ -102,44 +102,45 @@ PodStates states_of(const std::vector<Pod>& pods) {
     return states;
 }
 
-tl::expected<Cluster, Exit> find_for_change(const CommonArguments& arguments,
-                                            const std::string& verb, Span wait) {
+Result<Cluster> find_for_change(const CommonArguments& arguments, const std::string& verb,
+                                Span wait) {
     auto cluster = Cluster::find(arguments);
     if (!cluster) return cluster;
-    const auto change = unfinished_change(*cluster);
-    if (!change) return tl::unexpected(print_failure(change.error()));
-    if (!*change) return cluster;
-    if ((*change)->command.front() != verb)
-        return tl::unexpected(fail(Exit::refused, "another change of " + cluster->name() +
-                                                      " is unfinished; run first: " +
-                                                      line_to_continue(*cluster, **change)));
-    if ((*change)->statefulset.is_null() || !cluster->statefulset_is_deleted()) return cluster;
+    const auto change = QUORATE_TRY(unfinished_change(*cluster));
+    if (!change) return cluster;
+    if (change->command.front() != verb)
+        return failure_of(FailureCause::refusal,
+                          "another change of " + cluster->name() +
+                              " is unfinished; run first: " + line_to_continue(*cluster, *change));
+    if (change->statefulset.is_null() || !cluster->statefulset_is_deleted()) return cluster;
     std::cout << "continuing the interrupted replacement of the StatefulSet" << std::endl;
-    if (const Exit done = create_replacement(*cluster, **change, wait); done != Exit::ok)
-        return tl::unexpected(done);
+    QUORATE_TRY(create_replacement(*cluster, *change, wait));
     return Cluster::find(arguments);
 }
 
 // A dry run under a free name: the deletion can only be undone by creating the object.
-Exit check_replacement(const Cluster& cluster, const Json& statefulset) {
+Result<void> check_replacement(const Cluster& cluster, const Json& statefulset) {
     Json trial = recreated(statefulset);
     trial["metadata"]["name"] = cluster.name() + "-dry-run";
     const auto tried =
         cluster.kubectl({"create", "--dry-run=server", "--filename", "-"}, json_line(trial));
-    if (tried) return Exit::ok;
-    return fail(Exit::refused, "nothing was changed: recreating the StatefulSet would fail: " +
-                                   text_of(tried.error()));
+    if (tried) return {};
+    return failure_of(
+        FailureCause::refusal,
+        "nothing was changed: recreating the StatefulSet would fail: " + text_of(tried.error()));
 }
 
-Exit replace_statefulset(const Cluster& cluster, const UnfinishedChange& change, Span wait) {
-    if (auto noted = note_change(cluster, change); !noted) return print_failure(noted.error());
+Result<void> replace_statefulset(const Cluster& cluster, const UnfinishedChange& change,
+                                 Span wait) {
+    QUORATE_TRY(note_change(cluster, change));
     std::cout << "replacing the StatefulSet; if this step is interrupted, run: "
               << line_to_continue(cluster, change) << std::endl;
     const auto deleted =
         cluster.kubectl({"delete", "--raw", delete_path(cluster), "--filename", "-"},
                         json_line(delete_options(cluster.statefulset())));
     if (!deleted && deleted.error().kind == FailureKind::refused)
-        return fail(Exit::refused, "the StatefulSet was not replaced: " + text_of(deleted.error()));
+        return failure_of(FailureCause::refusal,
+                          "the StatefulSet was not replaced: " + text_of(deleted.error()));
     // Also after a deletion without an answer: it may have been carried out.
     return create_replacement(cluster, change, wait);
 }

@@ -12,16 +12,15 @@
 namespace quorate::cli::kubectl {
 
 // Finds the cluster for `verb`, "resize" or "policy". First completes a replacement that this verb
-// left without a StatefulSet. Refuses while the other verb is unfinished. On failure, prints the
-// error and returns the exit code.
-tl::expected<Cluster, Exit> find_for_change(const CommonArguments& arguments,
-                                            const std::string& verb, Span wait);
+// left without a StatefulSet. Refuses while the other verb is unfinished.
+Result<Cluster> find_for_change(const CommonArguments& arguments, const std::string& verb,
+                                Span wait);
 
-// Checks that the API server accepts `statefulset` from this user. Changes nothing; prints errors.
-Exit check_replacement(const Cluster& cluster, const Json& statefulset);
+// Checks that the API server accepts `statefulset` from this user. Changes nothing.
+Result<void> check_replacement(const Cluster& cluster, const Json& statefulset);
 // Notes `change` and creates its StatefulSet in place of the present one. Refused if that has
 // changed since `cluster` read it. Prints each step. The caller clears the note.
-Exit replace_statefulset(const Cluster& cluster, const UnfinishedChange& change, Span wait);
+Result<void> replace_statefulset(const Cluster& cluster, const UnfinishedChange& change, Span wait);
 
 // Of those that exist.
 PodStates states_of(const std::vector<Pod>& pods);

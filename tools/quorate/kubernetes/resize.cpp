@@ -22,7 +22,7 @@ constexpr const char* requested_storage = "/spec/resources/requests/storage";
 
 struct ResizeArguments : CommonArguments {
     std::string storage;
-    std::string timeout = "10m";
+    Duration timeout = "10m";
 };
 
 Bytes size_at(const Json& claim, const char* path) {
@@ -37,10 +37,9 @@ Json* data_template_in(Json& statefulset) {
 
 // Includes the claims of replicas that were scaled away: they are used again after scaling up.
 Result<std::vector<Json>> data_claims_of(const Cluster& cluster) {
-    const auto listed = cluster.get({"persistentvolumeclaims"});
-    if (!listed) return tl::unexpected(listed.error());
+    const auto listed = QUORATE_TRY(cluster.get({"persistentvolumeclaims"}));
     std::vector<Json> claims;
-    for (const Json& claim : field(*listed, "/items")) {
+    for (const Json& claim : field(listed, "/items")) {
         const auto name = parse_replica_name(text_field(claim, "/metadata/name"));
         if (name && name->set == "data-" + cluster.name()) claims.push_back(claim);
     }
@@ -52,23 +51,20 @@ class Resize {
     Resize(const Cluster& cluster, const ResizeArguments& arguments, Bytes size, Span wait)
         : cluster_(cluster), arguments_(arguments), size_(size), wait_(wait) {}
 
-    Exit carry_out() const {
-        const auto replacement = prepare();
-        if (!replacement) return replacement.error();
-        if (const auto noted = note_change(cluster_, {command(), nullptr}); !noted)
-            return print_failure(noted.error());
-        if (const Exit done = enlarge_claims(); done != Exit::ok) return done;
-        if (const Exit done = await_volumes(); done != Exit::ok) return done;
-        if (*replacement)
-            if (const Exit done = replace(**replacement); done != Exit::ok) return done;
-        if (const Exit done = restart_pods(); done != Exit::ok) return done;
+    Result<void> carry_out() const {
+        const auto replacement = QUORATE_TRY(prepare());
+        QUORATE_TRY(note_change(cluster_, {command(), nullptr}));
+        QUORATE_TRY(enlarge_claims());
+        QUORATE_TRY(await_volumes());
+        if (replacement) QUORATE_TRY(replace(*replacement));
+        QUORATE_TRY(restart_pods());
         const Bytes quota = std::min(agent::quota_of_claim(size_), agent::largest_quota(size_));
         std::cout << cluster_.name() << " now has volumes of " << arguments_.storage
                   << ". etcd's quota is now at most " << render_size(quota.value)
                   << ", unless extraArgs sets --quota-backend-bytes.\nUpdate your values file: "
                      "controlPlane.statefulSet.persistence.volumeClaim.size: "
                   << arguments_.storage << std::endl;
-        return Exit::ok;
+        return {};
     }
 
   private:
@@ -76,10 +72,9 @@ class Resize {
 
     // Claims cannot shrink again, so everything is checked first. nullopt: the StatefulSet has the
     // size already.
-    tl::expected<std::optional<Json>, Exit> prepare() const {
+    Result<std::optional<Json>> prepare() const {
         const auto refuse = [this](const std::string& why) {
-            return tl::unexpected(
-                fail(Exit::refused, cluster_.name() + " was not resized: " + why));
+            return failure_of(FailureCause::refusal, cluster_.name() + " was not resized: " + why);
         };
         Json object = recreated(cluster_.statefulset());
         Json* claim = data_template_in(object);
@@ -98,32 +93,28 @@ class Resize {
         if (const std::string why = policy_refusal(cluster_.statefulset()); !why.empty())
             return refuse(why);
         (*claim)[Json::json_pointer(requested_storage)] = arguments_.storage;
-        if (const Exit checked = check_replacement(cluster_, object); checked != Exit::ok)
-            return tl::unexpected(checked);
+        QUORATE_TRY(check_replacement(cluster_, object));
         return std::optional<Json>(std::in_place, std::move(object));
     }
 
     Result<void> patch_claims(const std::string& dry_run) const {
-        const auto claims = data_claims_of(cluster_);
-        if (!claims) return tl::unexpected(claims.error());
+        const auto claims = QUORATE_TRY(data_claims_of(cluster_));
         Json patch;
         patch[Json::json_pointer(requested_storage)] = arguments_.storage;
-        for (const Json& claim : *claims) {
+        for (const Json& claim : claims) {
             if (size_ <= size_at(claim, requested_storage)) continue;
-            const auto patched = cluster_.kubectl({"patch", "persistentvolumeclaim",
-                                                   text_field(claim, "/metadata/name"), "--patch",
-                                                   json_line(patch), dry_run});
-            if (!patched) return tl::unexpected(patched.error());
+            QUORATE_TRY(cluster_.kubectl({"patch", "persistentvolumeclaim",
+                                          text_field(claim, "/metadata/name"), "--patch",
+                                          json_line(patch), dry_run}));
         }
         return {};
     }
 
-    Exit enlarge_claims() const {
-        if (const auto patched = patch_claims("--dry-run=none"); !patched)
-            return print_failure(patched.error());
+    Result<void> enlarge_claims() const {
+        QUORATE_TRY(patch_claims("--dry-run=none"));
         std::cout << "the PersistentVolumeClaims now request " << arguments_.storage
                   << "; waiting for the storage driver" << std::endl;
-        return Exit::ok;
+        return {};
     }
 
     bool has_grown(const Json& claim) const {
@@ -133,7 +124,7 @@ class Resize {
         return size_ <= size_at(claim, "/status/capacity/storage");
     }
 
-    Exit await_volumes() const {
+    Result<void> await_volumes() const {
         std::string late;
         const bool grown = polling_of_controllers(wait_).until([&] {
             const auto claims = data_claims_of(cluster_);
@@ -143,40 +134,37 @@ class Resize {
                 if (!has_grown(claim)) late += " " + text_field(claim, "/metadata/name");
             return late.empty();
         });
-        if (grown) return Exit::ok;
-        return fail(Exit::timed_out,
-                    "the volumes have not grown after " + arguments_.timeout +
-                        "; repeat this command to continue, or see why: kubectl describe "
-                        "persistentvolumeclaim" +
-                        late + cluster_.spoken().flags);
+        if (grown) return {};
+        return failure_of(FailureCause::timed_out,
+                          "the volumes have not grown after " + arguments_.timeout.text +
+                              "; repeat this command to continue, or see why: kubectl describe "
+                              "persistentvolumeclaim" +
+                              late + cluster_.spoken().flags);
     }
 
     // Pods may have restarted during the wait, so the objects are read again.
-    Exit replace(const Json& replacement) const {
-        const auto now = Cluster::find(arguments_);
-        if (!now) return now.error();
-        if (recreated(now->statefulset()) != recreated(cluster_.statefulset()))
-            return fail(Exit::refused,
-                        "the StatefulSet was changed in the meantime; repeat this command");
-        if (const std::string why = pods_refusal(states_of(now->pods())); !why.empty())
-            return fail(Exit::refused, why);
-        return replace_statefulset(*now, {command(), replacement}, wait_);
+    Result<void> replace(const Json& replacement) const {
+        const auto now = QUORATE_TRY(Cluster::find(arguments_));
+        if (recreated(now.statefulset()) != recreated(cluster_.statefulset()))
+            return failure_of(FailureCause::refusal,
+                              "the StatefulSet was changed in the meantime; repeat this command");
+        if (const std::string why = pods_refusal(states_of(now.pods())); !why.empty())
+            return failure_of(FailureCause::refusal, why);
+        return replace_statefulset(now, {command(), replacement}, wait_);
     }
 
     // The chart sets the same variable, so the next helm upgrade restarts nothing.
-    Exit restart_pods() const {
+    Result<void> restart_pods() const {
         auto now = cluster_.statefulset_now();
-        if (!now) return print_failure(now.error());
+        if (!now) return tl::unexpected(now.error());
         const Json* claim = data_template_in(*now);
         if (claim == nullptr)
-            return fail(Exit::failed, "the StatefulSet was deleted in the meantime");
-        const auto set = cluster_.kubectl(
+            return failure_of(FailureCause::other, "the StatefulSet was deleted in the meantime");
+        QUORATE_TRY(cluster_.kubectl(
             {"set", "env", "statefulset/" + cluster_.name(), "--containers=quorate",
-             "QUORATE_VOLUME_SIZE=" + text_field(*claim, requested_storage)});
-        if (!set) return print_failure(set.error());
+             "QUORATE_VOLUME_SIZE=" + text_field(*claim, requested_storage)}));
         // From here on, Kubernetes and the agents finish the change by themselves.
-        if (const auto cleared = clear_change(cluster_); !cleared)
-            return print_failure(cleared.error());
+        QUORATE_TRY(clear_change(cluster_));
         std::cout << "restarting the pods one at a time to apply etcd's new quota" << std::endl;
         const bool rolled = polling_of_controllers(wait_).until([&] {
             now = cluster_.statefulset_now();
@@ -184,11 +172,11 @@ class Resize {
                    number_field(*now, "/status/readyReplicas") ==
                        number_field(*now, "/spec/replicas");
         });
-        if (rolled) return Exit::ok;
-        return fail(Exit::timed_out,
-                    "the volumes have grown, but the rollout has not ended after " +
-                        arguments_.timeout + "; it continues by itself; see " +
-                        cluster_.command("status"));
+        if (rolled) return {};
+        return failure_of(FailureCause::timed_out,
+                          "the volumes have grown, but the rollout has not ended after " +
+                              arguments_.timeout.text + "; it continues by itself; see " +
+                              cluster_.command("status"));
     }
 
     const Cluster& cluster_;
@@ -197,16 +185,12 @@ class Resize {
     const Span wait_;
 };
 
-Exit resize(const ResizeArguments& arguments) {
+Result<void> resize(const ResizeArguments& arguments) {
     const auto size = kube::parse_quantity(arguments.storage);
     if (!size)
-        return fail(Exit::usage,
-                    "--storage: \"" + arguments.storage + "\" is not a size such as 20Gi");
-    const auto wait = duration_of("--timeout", arguments.timeout);
-    if (!wait) return Exit::usage;
-    const auto cluster = find_for_change(arguments, "resize", *wait);
-    if (!cluster) return cluster.error();
-    return Resize(*cluster, arguments, *size, *wait).carry_out();
+        return bad_input("--storage: \"" + arguments.storage + "\" is not a size such as 20Gi");
+    const auto cluster = QUORATE_TRY(find_for_change(arguments, "resize", arguments.timeout));
+    return Resize(cluster, arguments, *size, arguments.timeout).carry_out();
 }
 
 }  // namespace

@@ -320,12 +320,15 @@ class RequestedMigration {
     // ever.
     static constexpr std::ptrdiff_t starts_max = 10;
 
-    migration::MigrationResult result(Exit exit, std::string message) const {
-        return {request_.id, static_cast<int>(exit), std::move(message)};
+    migration::MigrationResult success(std::string message) const {
+        return {request_.id, 0, std::move(message)};
     }
-    migration::MigrationResult result(Exit exit, const Failure& failure) const {
-        return result(cluster_.was_refused() ? Exit::refused : exit_of(failure, exit),
-                      text_of(failure));
+    migration::MigrationResult result(FailureCause cause, std::string message) const {
+        return {request_.id, exit_code_of(cause), std::move(message)};
+    }
+    migration::MigrationResult result(FailureCause cause, const Failure& failure) const {
+        const bool is_refusal = cluster_.was_refused() || lacks_consent(failure);
+        return result(is_refusal ? FailureCause::refusal : cause, text_of(failure));
     }
 
     Result<migration::Source*> source() {
@@ -342,14 +345,15 @@ class RequestedMigration {
 
     migration::MigrationResult carry_out() {
         if (!request_.aborts && request_.token != state_.token)
-            return result(Exit::refused, "a newer plan has been made; run quorate migrate plan");
+            return result(FailureCause::refusal,
+                          "a newer plan has been made; run quorate migrate plan");
         if (request_.aborts) return abort();
         state_.then = request_.then;
         for (const LossKind kind : request_.give_up)
             state_.source.give_up.push_back(kind);
         if (state_.phase == MigrationPhase::done) return completed();
         if (auto possible = check_apply(); !possible)
-            return result(Exit::refused, possible.error());
+            return result(FailureCause::refusal, possible.error());
         const bool is_hopeless =
             std::ranges::count(state_.runs, request_.id, &migration::MigrationRun::request) >=
             starts_max;
@@ -357,10 +361,10 @@ class RequestedMigration {
         const auto ended = run(false);
         if (ended) return completed();
         if (is_hopeless)
-            return result(Exit::failed, "the process of the migration ended unexpectedly " +
-                                            std::to_string(starts_max) + " times; see " +
-                                            files_.log().string());
-        return result(Exit::failed, ended.error());
+            return result(FailureCause::other, "the process of the migration ended unexpectedly " +
+                                                   std::to_string(starts_max) + " times; see " +
+                                                   files_.log().string());
+        return result(FailureCause::other, ended.error());
     }
 
     Result<void> check_apply() {
@@ -378,28 +382,27 @@ class RequestedMigration {
 
     migration::MigrationResult completed() const {
         if (!source_ || cluster_.writes_blocked_for() <= Span{})
-            return result(Exit::ok, "the migration is complete");
-        return result(Exit::ok,
-                      source_->name() + " is at revision " + std::to_string(state_.revision.value) +
-                          " and refuses writes; the new cluster has the same data" +
-                          (state_.source.give_up.empty() ? "" : " except for what was given up,") +
-                          " and was ready " +
-                          std::to_string(cluster_.writes_blocked_for().us / 1000) +
-                          " ms after writes were blocked");
+            return success("the migration is complete");
+        return success(source_->name() + " is at revision " +
+                       std::to_string(state_.revision.value) +
+                       " and refuses writes; the new cluster has the same data" +
+                       (state_.source.give_up.empty() ? "" : " except for what was given up,") +
+                       " and was ready " + std::to_string(cluster_.writes_blocked_for().us / 1000) +
+                       " ms after writes were blocked");
     }
 
     migration::MigrationResult abort() {
         // The first run may find that the clients have switched, and then it ends.
         if (state_.phase == MigrationPhase::switching)
-            if (auto ended = run(true); !ended) return result(Exit::failed, ended.error());
+            if (auto ended = run(true); !ended) return result(FailureCause::other, ended.error());
         if (state_.phase == MigrationPhase::done && request_.token != state_.token)
-            return result(Exit::refused,
+            return result(FailureCause::refusal,
                           "this migration is already complete, and clients may have written to the "
                           "new cluster since. To use the old store again without these writes, add "
                           "--token " +
                               state_.token);
-        if (auto ended = run(true); !ended) return result(Exit::failed, ended.error());
-        return result(Exit::ok, state_.source.place + " accepts writes as before");
+        if (auto ended = run(true); !ended) return result(FailureCause::other, ended.error());
+        return success(state_.source.place + " accepts writes as before");
     }
 
     const machine::Layout& layout_;

@@ -148,13 +148,12 @@ std::vector<api::Explained> migration_decisions(const migration::MigrationFiles&
     return decisions;
 }
 
-Exit replay_migration(const migration::MigrationFiles& files, bool quiet) {
-    const auto state = files.read_state();
-    if (!state) return fail(Exit::journal, state.error());
-    if (!*state) return fail(Exit::usage, files.folder().string() + ": no migration found");
+Result<void> replay_migration(const migration::MigrationFiles& files, bool quiet) {
+    const auto state = QUORATE_TRY(with_cause(FailureCause::journal, files.read_state()));
+    if (!state) return bad_input(files.folder().string() + ": no migration found");
     std::string text;
     bool replays = true;
-    for (const migration::MigrationRun& run : (*state)->runs) {
+    for (const migration::MigrationRun& run : state->runs) {
         text += (run.aborts ? "abort, from phase " : "apply, from phase ") +
                 agent::word_for(run.began_in) + ":\n";
         std::vector<MigrationRecord> records;
@@ -170,10 +169,10 @@ Exit replay_migration(const migration::MigrationFiles& files, bool quiet) {
     }
     if (!quiet) std::cout << text << std::flush;
     if (!replays)
-        return fail(Exit::journal,
-                    "this release makes different decisions from those in the journal");
+        return failure_of(FailureCause::journal,
+                          "this release makes different decisions from those in the journal");
     std::cout << "migration: every decision was repeated, and matches" << std::endl;
-    return Exit::ok;
+    return {};
 }
 
 }  // namespace quorate::cli

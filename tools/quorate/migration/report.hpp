@@ -9,7 +9,7 @@
 #include "adapters/api/explained.hpp"
 #include "adapters/machine/layout.hpp"
 #include "adapters/migration/state.hpp"
-#include "tools/cli/exit.hpp"
+#include "tools/cli/failure.hpp"
 
 namespace quorate::cli {
 
@@ -35,7 +35,7 @@ nlohmann::json json_of(const std::optional<MigrationReport>& report);
 // Its journal, in the form of an agent's. The events have no numbers.
 std::vector<api::Explained> migration_decisions(const migration::MigrationFiles& files);
 
-// Prints its journal unless `quiet`. Exit::journal: the rules now decide otherwise.
-Exit replay_migration(const migration::MigrationFiles& files, bool quiet);
+// Prints its journal unless `quiet`. Fails if the rules now decide otherwise.
+Result<void> replay_migration(const migration::MigrationFiles& files, bool quiet);
 
 }  // namespace quorate::cli

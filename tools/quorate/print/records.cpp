@@ -47,9 +47,11 @@ void forget_repeated(std::deque<api::Explained>& kept, const api::Explained& nex
 
 Result<std::unique_ptr<journal::Source>> open_source(const std::filesystem::path& path) {
     std::error_code error;
-    if (!std::filesystem::exists(path, error)) return refused("there is no journal", path);
-    return std::filesystem::is_directory(path, error) ? journal::open_read_only(path)
-                                                      : journal::open_exported(path);
+    if (!std::filesystem::exists(path, error))
+        return failure_of(FailureCause::journal, "there is no journal", path);
+    const bool is_folder = std::filesystem::is_directory(path, error);
+    return with_cause(FailureCause::journal,
+                      is_folder ? journal::open_read_only(path) : journal::open_exported(path));
 }
 
 Result<void> for_each_record(const journal::Source& source, EventSeq from,

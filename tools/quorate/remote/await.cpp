@@ -17,7 +17,7 @@ namespace {
 
 constexpr Span quiet_for = seconds(3);
 
-Exit did_not_come(const Awaited& awaited, const ClusterStatus& status, Span timeout) {
+Result<void> did_not_come(const Awaited& awaited, const ClusterStatus& status, Span timeout) {
     std::string line = "not " + awaited.state;
     if (awaited.replicas) line += " with " + std::to_string(*awaited.replicas) + " replicas";
     line += " after " + agent::to_text(timeout) + ": phase is " + word_for(status.phase) +
@@ -26,10 +26,11 @@ Exit did_not_come(const Awaited& awaited, const ClusterStatus& status, Span time
     for (const MemberReport& member : status.members)
         if (member.ready) line += " " + std::to_string(member.ordinal.value);
     if (line.size() == before) line += " none";
-    const Exit exit = fail(status.parked ? Exit::refused : Exit::timed_out, line);
+    const auto late =
+        printed_now(status.parked ? FailureCause::refusal : FailureCause::timed_out, line);
     if (running_operation(status) != nullptr) std::cerr << render_operation(status);
     print_problems(status);
-    return exit;
+    return late;
 }
 
 }  // namespace
@@ -124,7 +125,7 @@ bool has_come(const Awaited& awaited, const ClusterStatus& status) {
     return word_for(status.phase) == awaited.state;
 }
 
-Exit await(Remote& target, const Awaited& awaited, Span timeout) {
+Result<void> await(Remote& target, const Awaited& awaited, Span timeout) {
     Progress progress(std::cerr);
     Polling polling(target, timeout);
     // An API server that fails for a moment does not end the wait.
@@ -139,7 +140,7 @@ Exit await(Remote& target, const Awaited& awaited, Span timeout) {
             progress.show_step(*last);
         if (has_come(awaited, *status)) {
             std::cerr << render_summary(*status, Colour::none) << std::flush;
-            return Exit::ok;
+            return {};
         }
         if (status->phase == agent::Phase::rebuilding) {
             saw_rebuild = true;
@@ -158,11 +159,13 @@ Exit await(Remote& target, const Awaited& awaited, Span timeout) {
         progress.show_problems(*status);
     }
     if (polling.cluster_has_stopped() && target.prompt().is_on_server)
-        return fail(Exit::unreachable, "this server has stopped; start it, or wait on another one");
+        return failure_of(FailureCause::unreachable,
+                          "this server has stopped; start it, or wait on another one");
     if (polling.cluster_has_stopped())
-        return fail(Exit::unreachable,
-                    target.name() + ": the cluster is no longer running; start it with quorate up");
-    return status ? did_not_come(awaited, *status, timeout) : target.print_failure(status.error());
+        return failure_of(
+            FailureCause::unreachable,
+            target.name() + ": the cluster is no longer running; start it with quorate up");
+    return did_not_come(awaited, QUORATE_TRY(status), timeout);
 }
 
 }  // namespace quorate::cli

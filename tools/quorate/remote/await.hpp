@@ -9,7 +9,7 @@
 #include <functional>
 #include "adapters/status/merge.hpp"
 #include "core/base/instant.hpp"
-#include "tools/cli/exit.hpp"
+#include "tools/cli/failure.hpp"
 #include "tools/quorate/print/progress_bar.hpp"
 
 namespace quorate::cli {
@@ -67,8 +67,8 @@ struct Awaited {
 
 bool has_come(const Awaited& awaited, const agent::ClusterStatus& status);
 
-// Returns ok, timed_out (refused when the cluster is parked instead), or unreachable when the `up`
+// Fails as timed_out (refusal when the cluster is parked instead), or unreachable when the `up`
 // of the directory has ended. After a few seconds it prints to stderr what it is waiting for.
-Exit await(Remote& target, const Awaited& awaited, Span timeout);
+Result<void> await(Remote& target, const Awaited& awaited, Span timeout);
 
 }  // namespace quorate::cli

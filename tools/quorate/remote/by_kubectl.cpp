@@ -134,11 +134,11 @@ Result<ClusterStatus> KubectlRemote::status() {
     return whole_picture(cluster_).status;
 }
 
-Exit KubectlRemote::print_status(const OutputFormat& format) {
+Result<void> KubectlRemote::print_status(const OutputFormat& format) {
     if (format.is_live) {
         show_polled_status(cluster_.space() + "/" + cluster_.name(),
                            [this] { return poll_status(cluster_); });
-        return Exit::ok;
+        return {};
     }
     const kubectl::Picture seen = whole_picture(cluster_);
     if (!printed(format, json_of(seen))) {
@@ -153,8 +153,8 @@ Exit KubectlRemote::print_status(const OutputFormat& format) {
     }
     const auto answers = [](const kubectl::PodReport& pod) { return pod.silent_because.empty(); };
     // A paused cluster has no pods.
-    return seen.pods.empty() || std::ranges::any_of(seen.pods, answers) ? Exit::ok
-                                                                        : Exit::unreachable;
+    if (seen.pods.empty() || std::ranges::any_of(seen.pods, answers)) return {};
+    return already_printed(FailureCause::unreachable);
 }
 
 Result<std::string> KubectlRemote::relay(Ordinal agent, const char* option,
@@ -199,10 +199,6 @@ agent::Prompt KubectlRemote::prompt() const {
     return agent::prompt_of_kubectl(cluster_.name(), cluster_.spoken().flags);
 }
 
-Exit KubectlRemote::print_failure(const Failure& failure) const {
-    return kubectl::print_failure(failure);
-}
-
 void KubectlLocator::add_options(const Verb& verb) { kubectl::add_target(verb, arguments_); }
 
 void KubectlLocator::add_options_beside_paths(const Verb& verb) {
@@ -221,27 +217,24 @@ void KubectlLocator::add_format(const Verb& verb, OutputFormat& format, Formats 
         .excludes({"--output", "--verbose"});
 }
 
-FoundRemote KubectlLocator::find() const {
-    auto found = kubectl::Cluster::find(arguments_);
-    if (!found) return found.error();
-    return {std::make_unique<KubectlRemote>(std::move(*found))};
+Result<std::unique_ptr<Remote>> KubectlLocator::find() const {
+    auto found = QUORATE_TRY(kubectl::Cluster::find(arguments_));
+    return std::unique_ptr<Remote>(std::make_unique<KubectlRemote>(std::move(found)));
 }
 
-tl::expected<agent::BackupSettings, Exit> KubectlLocator::backup_in(
-    const std::string& store) const {
-    const auto cluster = kubectl::Cluster::find(arguments_);
-    if (!cluster) return tl::unexpected(cluster.error());
-    const auto backup = backup_settings_of(*cluster);
+Result<agent::BackupSettings> KubectlLocator::backup_in(const std::string& store) const {
+    const auto cluster = QUORATE_TRY(kubectl::Cluster::find(arguments_));
+    const auto backup = backup_settings_of(cluster);
     if (!store.empty() && !(backup && backup->store == store))
         return agent::BackupSettings{.store = store};
-    if (!backup) return tl::unexpected(kubectl::print_failure(backup.error()));
-    use_key_of_backup(*cluster, backup->store);
+    if (!backup) return from_cluster(backup.error());
+    use_key_of_backup(cluster, backup->store);
     if (!backup->store.empty()) return *backup;
-    return tl::unexpected(fail(Exit::usage, "STORE: is missing, and " + cluster->name() +
-                                                " has no quorate.backup.store; name one"));
+    return bad_input("STORE: is missing, and " + cluster.name() +
+                     " has no quorate.backup.store; name one");
 }
 
-std::optional<Exit> KubectlLocator::run_at_store(std::vector<std::string> words) const {
+Result<bool> KubectlLocator::run_at_store(std::vector<std::string> words) const {
     return kubectl::run_at_store(arguments_, std::move(words));
 }
 

@@ -16,7 +16,7 @@ class KubectlRemote final : public Remote {
     std::vector<Replica> replicas() const override;
     Span polling_pause(Span waited) const override;
     Result<ClusterStatus> status() override;
-    Exit print_status(const OutputFormat& format) override;
+    Result<void> print_status(const OutputFormat& format) override;
     Result<std::string> request(Ordinal agent, const std::string& operation) const override;
     Result<std::string> cancel(Ordinal agent, OperationId operation) const override;
     Result<std::string> recovery_plan(Ordinal agent) const override;
@@ -28,7 +28,7 @@ class KubectlRemote final : public Remote {
     Result<std::unique_ptr<Clients>> clients(const std::string& verb) override;
     Result<std::unique_ptr<Restores>> restores(const std::string& verb) const override;
     agent::Prompt prompt() const override;
-    Exit print_failure(const Failure& failure) const override;
+    FailureCause cause_of_unconfirmed_request() const override { return FailureCause::other; }
 
   private:
     Result<std::string> relay(Ordinal agent, const char* option, const std::string& value) const;
@@ -44,9 +44,9 @@ class KubectlLocator final : public Locator {
     void add_options_beside_paths(const Verb& verb) override;
     void add_format(const Verb& verb, OutputFormat& format, Formats formats) const override;
     void set_call_timeout(const char* duration) override { arguments_.request_timeout = duration; }
-    FoundRemote find() const override;
-    tl::expected<agent::BackupSettings, Exit> backup_in(const std::string& store) const override;
-    std::optional<Exit> run_at_store(std::vector<std::string> words) const override;
+    Result<std::unique_ptr<Remote>> find() const override;
+    Result<agent::BackupSettings> backup_in(const std::string& store) const override;
+    Result<bool> run_at_store(std::vector<std::string> words) const override;
 
   private:
     kubectl::CommonArguments arguments_;

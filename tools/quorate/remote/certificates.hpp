@@ -46,7 +46,7 @@ class CaStore {
     // Some etcd runs with TLS, or is about to.
     virtual bool needs_restarts() const = 0;
     // Asks for the rolling restart in which the agents change the CA. As run_operation().
-    virtual Exit restart_replicas(const Operation& rollout, Span timeout) = 0;
+    virtual Result<void> restart_replicas(const Operation& rollout, Span timeout) = 0;
     // The `self` of each agent's status. Unavailable: an agent does not answer.
     virtual Result<agent::MemberReports> ask_agents() const = 0;
     // Lines for people: what clients must take between the two steps of a rotation.

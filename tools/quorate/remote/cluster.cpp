@@ -14,7 +14,6 @@
 #include "adapters/json/field.hpp"
 #include "adapters/json/text.hpp"
 #include "core/base/limits.hpp"
-#include "tools/cli/duration.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/kubernetes/unfinished_change.hpp"
 
@@ -111,20 +110,11 @@ void add_target_by_flag(const Verb& verb, CommonArguments& arguments) {
     add_target_as("--statefulset", verb, arguments);
 }
 
-Exit print_failure(const Failure& failure) {
-    const Exit exit = failure.kind == FailureKind::refused       ? Exit::refused
-                      : failure.kind == FailureKind::unavailable ? Exit::unreachable
-                                                                 : Exit::failed;
-    return fail(exit, text_of(failure));
-}
-
 // --- Finding it ----------------------------------------------------------------------------------
 
-tl::expected<Cluster, Exit> Cluster::find(const CommonArguments& arguments, Among among) {
+Result<Cluster> Cluster::find(const CommonArguments& arguments, Among among) {
     Cluster cluster;
-    const auto timeout = duration_of("--request-timeout", arguments.request_timeout);
-    if (!timeout) return tl::unexpected(Exit::usage);
-    cluster.timeout_ = *timeout;
+    cluster.timeout_ = arguments.request_timeout;
     cluster.kubectl_ = {program_of(arguments)};
     for (const auto& [flag, value] : arguments.passed) {
         cluster.kubectl_.insert(cluster.kubectl_.end(), {flag, value});
@@ -134,8 +124,8 @@ tl::expected<Cluster, Exit> Cluster::find(const CommonArguments& arguments, Amon
     cluster.spoken_.name = bare(arguments.name);
     if (!listed && listed.error().kind == FailureKind::refused &&
         listed.error().where == cluster.kubectl_.front())
-        return tl::unexpected(fail(Exit::usage, listed.error()));  // kubectl cannot be run
-    if (!listed) return tl::unexpected(print_failure(listed.error()));
+        return failure_of(FailureCause::input, listed.error());  // kubectl cannot be run
+    if (!listed) return tl::unexpected(listed.error());
     const Json& all = (*listed)["items"];
     std::optional<Json> found;
     for (const Json& one : all)
@@ -160,16 +150,12 @@ tl::expected<Cluster, Exit> Cluster::find(const CommonArguments& arguments, Amon
                               (names_pod ? "; log and explain select a pod with --replica N" : "");
         const std::string kind =
             among == Among::all ? "a StatefulSet: " : "a Quorate StatefulSet: ";
-        return tl::unexpected(
-            fail(Exit::usage, arguments.name.empty()
-                                  ? "specify " + kind + there
-                                  : bare(arguments.name) + " is not " + kind + there));
+        return bad_input(arguments.name.empty() ? "specify " + kind + there
+                                                : bare(arguments.name) + " is not " + kind + there);
     }
     cluster.statefulset_ = std::move(*found);
     cluster.name_ = cluster.spoken_.name = cluster.statefulset_["metadata"]["name"];
-    auto pods = cluster.pods_now();
-    if (!pods) return tl::unexpected(print_failure(pods.error()));
-    cluster.pods_ = std::move(*pods);
+    cluster.pods_ = QUORATE_TRY(cluster.pods_now());
     return cluster;
 }
 
@@ -188,12 +174,11 @@ Pod Cluster::pod(Ordinal replica) const {
 }
 
 Result<std::vector<Pod>> Cluster::pods_now() const {
-    auto listed = get({"pods", "--selector", selector_of(statefulset_)});
-    if (!listed) return tl::unexpected(listed.error());
+    auto listed = QUORATE_TRY(get({"pods", "--selector", selector_of(statefulset_)}));
     std::vector<Pod> pods;
     for (std::uint32_t i = 0; i < std::min(replicas(), limits::replicas_max); ++i)
         pods.push_back({Ordinal{i}, name_ + "-" + std::to_string(i), nullptr});
-    for (const Json& object : (*listed)["items"]) {
+    for (const Json& object : listed["items"]) {
         const std::string pod_name = object["metadata"]["name"];
         const auto ordinal = ordinal_of(pod_name, name_);
         if (!ordinal) continue;
@@ -210,31 +195,32 @@ Result<std::vector<Pod>> Cluster::pods_now() const {
 }
 
 Result<void> Cluster::refresh() {
-    auto object = get({"statefulset", name_});
-    if (!object) return tl::unexpected(object.error());
-    statefulset_ = std::move(*object);
+    statefulset_ = QUORATE_TRY(get({"statefulset", name_}));
     statefulset_is_missing_ = false;
-    auto listed = pods_now();
-    if (!listed) return tl::unexpected(listed.error());
-    pods_ = std::move(*listed);
+    pods_ = QUORATE_TRY(pods_now());
     return {};
 }
 
 Result<Json> Cluster::statefulset_now() const {
-    auto text = kubectl({"get", "statefulset", name_, "--ignore-not-found", "--output", "json"});
-    if (!text) return tl::unexpected(text.error());
-    if (text->empty()) return Json();
-    Json json = json_in(*text);
-    if (!json.is_object()) return refused("did not print JSON", "kubectl get");
+    auto text = QUORATE_TRY(
+        kubectl({"get", "statefulset", name_, "--ignore-not-found", "--output", "json"}));
+    if (text.empty()) return Json();
+    Json json = json_in(text);
+    if (!json.is_object())
+        return failure_of(FailureCause::refusal, "did not print JSON", "kubectl get");
     return json;
 }
 
 namespace {
 
-Result<std::string> output_of(Result<Ran> ran, const std::string& pod) {
-    if (!ran) return tl::unexpected(ran.error());
-    if (ran->status != 0) return tl::unexpected(failure_in(ran->err, pod));
+Result<std::string> output_of(Result<Ran> ran, const std::string& where) {
+    if (!ran) return from_cluster(ran.error());
+    if (ran->status != 0) return from_cluster(failure_in(ran->err, where));
     return std::move(ran->out);
+}
+
+tl::unexpected<Failure> no_answer(const std::string& why, const Pod& pod) {
+    return from_cluster(unavailable(why, pod.name).value());
 }
 
 }  // namespace
@@ -248,19 +234,16 @@ Result<Ran> Cluster::run(Words words, const std::string& input, int out) const {
 
 Result<std::string> Cluster::kubectl(Words words, const std::string& input) const {
     const std::string where = "kubectl " + words.front();
-    auto ran = run(std::move(words), input, -1);
-    if (!ran) return tl::unexpected(ran.error());
-    if (ran->status != 0) return tl::unexpected(failure_in(ran->err, where));
-    return std::move(ran->out);
+    return output_of(run(std::move(words), input, -1), where);
 }
 
 Result<Json> Cluster::get(Words words) const {
     words.insert(words.begin(), "get");
     words.insert(words.end(), {"--output", "json"});
-    auto text = kubectl(std::move(words));
-    if (!text) return tl::unexpected(text.error());
-    Json json = json_in(*text);
-    if (!json.is_object()) return refused("did not print JSON", "kubectl get");
+    auto text = QUORATE_TRY(kubectl(std::move(words)));
+    Json json = json_in(text);
+    if (!json.is_object())
+        return failure_of(FailureCause::refusal, "did not print JSON", "kubectl get");
     return json;
 }
 
@@ -275,9 +258,9 @@ Words Cluster::exec_words(const Pod& pod, const Words& command, bool reads) cons
 Result<std::string> Cluster::exec(const Pod& pod, const Words& command, int out,
                                   std::optional<Span> deadline) const {
     if (const std::string trouble = trouble_of(pod.object); !trouble.empty())
-        return unavailable(trouble, pod.name);
+        return no_answer(trouble, pod);
     if (text_field(pod.object, "/spec/containers/0/name") == "etcd")
-        return unavailable("it has the former chart's etcd, and no agent yet", pod.name);
+        return no_answer("it has the former chart's etcd, and no agent yet", pod);
     Words words = exec_words(pod, command, false);
     words.insert(words.begin(), kubectl_.begin(), kubectl_.end());
     return output_of(kubectl::run({.command = words, .out = out}, deadline.value_or(timeout_)),
@@ -306,7 +289,7 @@ Words Cluster::exec_command(const Pod& pod, const Words& command) const {
 Result<std::string> Cluster::send(const Pod& pod, const Words& command,
                                   const std::filesystem::path& file, Span deadline) const {
     if (const std::string trouble = trouble_of(pod.object); !trouble.empty())
-        return unavailable(trouble, pod.name);
+        return no_answer(trouble, pod);
     const FileDescriptor in(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
     if (in.get() < 0) return failed("open", errno, file);
     return output_of(
@@ -315,7 +298,7 @@ Result<std::string> Cluster::send(const Pod& pod, const Words& command,
 
 Result<std::unique_ptr<Forward>> Cluster::forward(const Pod& pod, std::uint16_t port) const {
     if (const std::string trouble = trouble_of(pod.object); !trouble.empty())
-        return unavailable(trouble, pod.name);
+        return no_answer(trouble, pod);
     Words words = kubectl_;
     words.insert(words.end(), {"port-forward", "--address", "127.0.0.1", "pod/" + pod.name,
                                ":" + std::to_string(port)});
@@ -340,7 +323,8 @@ Result<Json> Cluster::scale(const Json& statefulset, std::uint32_t replicas,
     // The API server does not say which test has failed.
     if (const auto now = statefulset_now();
         now && !now->is_null() && (*now)["metadata"]["generation"] != before["generation"])
-        return refused("its StatefulSet was changed meanwhile; run this command again", name_);
+        return failure_of(FailureCause::refusal,
+                          "its StatefulSet was changed meanwhile; run this command again", name_);
     return tl::unexpected(text.error());
 }
 

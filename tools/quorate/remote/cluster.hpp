@@ -25,7 +25,7 @@ using Words = std::vector<std::string>;
 struct CommonArguments {
     std::string name;     // of the StatefulSet; empty: the only one of the namespace
     std::string program;  // kubectl; empty: $KUBECTL, or the one in PATH
-    std::string request_timeout = "20s";
+    Duration request_timeout = "20s";
     std::vector<std::pair<std::string, std::string>> passed;  // flags that kubectl gets as they are
 };
 
@@ -48,10 +48,9 @@ struct PodReply {
 
 class Cluster {
   public:
-    // Finds the StatefulSet and its pods. Otherwise prints the error and returns the exit code.
+    // Finds the StatefulSet and its pods.
     enum class Among { quorates, all };
-    static tl::expected<Cluster, Exit> find(const CommonArguments& arguments,
-                                            Among among = Among::quorates);
+    static Result<Cluster> find(const CommonArguments& arguments, Among among = Among::quorates);
 
     const std::string& name() const { return name_; }
     const Json& statefulset() const { return statefulset_; }
@@ -108,8 +107,5 @@ class Cluster {
     Spoken spoken_;
     std::vector<Pod> pods_;
 };
-
-// Prints why a call failed and returns the exit code: there was no answer, or it was refused.
-Exit print_failure(const Failure& failure);
 
 }  // namespace quorate::cli::kubectl

@@ -63,7 +63,7 @@ class CaSecret final : public CaStore {
         return {};
     }
     bool needs_restarts() const override { return !cluster_.pods().empty(); }
-    Exit restart_replicas(const Operation& rollout, Span timeout) override {
+    Result<void> restart_replicas(const Operation& rollout, Span timeout) override {
         return run_operation(remote_, rollout, timeout);
     }
     Result<agent::MemberReports> ask_agents() const override {

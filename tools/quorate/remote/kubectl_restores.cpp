@@ -78,8 +78,8 @@ class KubectlRestores final : public Restores {
         return remote_.command(verb, partial_restore_options(planned.partial));
     }
 
-    tl::expected<PlannedRestore, Exit> kept_plan() const override {
-        return tl::unexpected(fail(Exit::usage, "no plan is kept; run the command of the plan"));
+    Result<PlannedRestore> kept_plan() const override {
+        return bad_input("no plan is kept; run the command of the plan");
     }
 
     Result<void> upload(const UploadPlace& place, OperationId id,

@@ -33,24 +33,24 @@ constexpr Span approve_deadline = seconds(10);
 constexpr Span own_status_deadline = seconds(10);
 
 // Prints the answers of the agents here as a list. kubectl quorate merges those of several pods.
-Exit print_own_status(const machine::Layout& layout) {
+Result<void> print_own_status(const machine::Layout& layout) {
     const std::vector<AgentStatus> answers = ask_status(layout, own_status_deadline);
     if (answers.empty())
-        return fail(Exit::unreachable,
-                    layout.root().string() +
-                        ": no agent answers; the agents may be busy or still starting");
+        return failure_of(FailureCause::unreachable,
+                          layout.root().string() +
+                              ": no agent answers; the agents may be busy or still starting");
     std::cout << statuses_text(answers) << std::endl;
-    return Exit::ok;
+    return {};
 }
 
-Exit show_live_view(LocalRemote& remote) {
+Result<void> show_live_view(LocalRemote& remote) {
     Loop loop;
     Signals signals(loop, {SIGINT, SIGTERM, SIGHUP});
     signals.listen([&](int) { loop.stop(); });
     const Live live(remote.layout(), "Ctrl-C ends only this view",
                     [&] { return remote.status().value_or(ClusterStatus()); });
     loop.run();
-    return Exit::ok;
+    return {};
 }
 
 // Reading the files does not disturb an agent, and reaches back further than its memory.
@@ -129,22 +129,23 @@ class DirectoryLocator final : public Locator {
                 .excludes({"--output", "--own", "--verbose"});
     }
 
-    FoundRemote find() const override {
-        if (auto home = must_be_home(home_at(dir_)); !home) return fail(Exit::usage, home.error());
-        return {local_remote(dir_)};
+    Result<std::unique_ptr<Remote>> find() const override {
+        QUORATE_TRY(must_be_home(home_at(dir_)));
+        return std::unique_ptr<Remote>(local_remote(dir_));
     }
-    tl::expected<agent::BackupSettings, Exit> backup_in(const std::string& store) const override {
-        const auto settings = agent::read_backup_settings(backup_settings_file(home_at(dir_)));
+    Result<agent::BackupSettings> backup_in(const std::string& store) const override {
+        const auto settings =
+            as_input(agent::read_backup_settings(backup_settings_file(home_at(dir_))));
         if (!store.empty() && !(settings && *settings && (*settings)->store == store))
             return agent::BackupSettings{.store = store};
-        if (!settings) return tl::unexpected(fail(Exit::usage, settings.error()));
+        if (!settings) return tl::unexpected(settings.error());
         if (*settings && !(*settings)->store.empty()) return **settings;
-        return tl::unexpected(fail(Exit::usage, "STORE: is missing, and no cluster in " + dir_ +
-                                                    " has had a backup; name one"));
+        return bad_input("STORE: is missing, and no cluster in " + dir_ +
+                         " has had a backup; name one");
     }
-    std::optional<Exit> run_at_store(std::vector<std::string> words) const override {
+    Result<bool> run_at_store(std::vector<std::string> words) const override {
         use_remembered_variables(home_at(dir_), words.at(1));
-        return std::nullopt;
+        return false;
     }
 
   private:
@@ -178,22 +179,21 @@ Span LocalRemote::polling_pause(Span waited) const {
     return std::clamp(Span{waited.us / 50}, milliseconds(20), milliseconds(200));
 }
 
-Exit LocalRemote::print_status(const OutputFormat& format) {
+Result<void> LocalRemote::print_status(const OutputFormat& format) {
     if (format.own_status) return print_own_status(layout_);
-    const auto seen = status();
-    if (!seen) return print_failure(seen.error());
+    const auto seen = QUORATE_TRY(status());
     if (format.is_live) return show_live_view(*this);
     const auto migration = unfinished_migration(layout_);
-    nlohmann::json json = json_of(*seen);
+    nlohmann::json json = json_of(seen);
     json.emplace("migration", json_of(migration));
-    if (printed(format, json)) return Exit::ok;
-    std::cout << render_status(*seen, Colour::none, describe_growth(*this, *seen),
+    if (printed(format, json)) return {};
+    std::cout << render_status(seen, Colour::none, describe_growth(*this, seen),
                                format.is_verbose ? Detail::verbose : Detail::usual)
               << render(migration) << std::flush;
     // The agents keep using the last value that they read.
     if (const auto desired = machine::read_desired(layout_.desired()); !desired)
         warn(text_of(desired.error()));
-    return Exit::ok;
+    return {};
 }
 
 std::string LocalRemote::command_to_cancel_migration() const {
@@ -219,14 +219,6 @@ Result<void> LocalRemote::approve_recovery(Ordinal agent, const std::string& tok
 }
 
 std::unique_ptr<Logs> LocalRemote::logs() const { return std::make_unique<LocalLogs>(*this); }
-
-Exit LocalRemote::print_failure(const Failure& failure) const {
-    return fail(failure.kind == FailureKind::refused ? Exit::refused : Exit::unreachable, failure);
-}
-
-Exit LocalRemote::print_file_failure(const Failure& failure) const {
-    return fail(Exit::failed, failure);
-}
 
 std::unique_ptr<LocalRemote> local_remote(const std::string& dir) {
     const machine::Layout layout = home_at(dir);

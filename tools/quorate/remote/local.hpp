@@ -24,15 +24,13 @@ class LocalRemote : public Remote {
 
     Result<void> check_running() const final;
     Span polling_pause(Span waited) const final;
-    Exit print_status(const OutputFormat& format) final;
+    Result<void> print_status(const OutputFormat& format) final;
     std::string command_to_cancel_migration() const final;
     Result<std::string> request(Ordinal agent, const std::string& operation) const override;
     Result<std::string> cancel(Ordinal agent, OperationId operation) const override;
     Result<std::string> recovery_plan(Ordinal agent) const override;
     Result<void> approve_recovery(Ordinal agent, const std::string& token) const override;
     std::unique_ptr<Logs> logs() const override;
-    Exit print_failure(const Failure& failure) const final;
-    Exit print_file_failure(const Failure& failure) const final;
 
   private:
     machine::Layout layout_;

@@ -33,10 +33,11 @@ class CaDirectory final : public CaStore {
     bool needs_restarts() const override {
         return !runs_no_replica(layout_) && kept_setup(layout_).value_or(machine::Setup()).tls;
     }
-    Exit restart_replicas(const Operation& rollout, Span timeout) override {
-        const Exit exit = roll_out(remote_, {rollout.id, rollout.title}, timeout);
+    Result<void> restart_replicas(const Operation& rollout, Span timeout) override {
+        Result<void> done = roll_out(remote_, {rollout.id, rollout.title}, timeout);
+        if (!done) done = printed_now(done.error());
         update_clients();
-        return exit;
+        return done;
     }
     Result<agent::MemberReports> ask_agents() const override {
         agent::MemberReports agents;

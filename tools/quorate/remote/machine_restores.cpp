@@ -71,19 +71,17 @@ class MachineRestores final : public Restores {
     }
 
     // The plan stays, so that the command can be repeated however far it came.
-    tl::expected<PlannedRestore, Exit> kept_plan() const override {
+    Result<PlannedRestore> kept_plan() const override {
         if (present(migration_files(layout_).request()))
-            return tl::unexpected(
-                fail(Exit::refused,
-                     "a migration into this cluster is running; see quorate migrate status" +
-                         in_dir(layout_)));
-        const auto plan = read_restore_plan(layout_);
-        if (!plan) return tl::unexpected(fail(Exit::usage, plan.error()));
-        use_remembered_variables(layout_, plan->source.place);
-        if (!is_partial_restore(*plan)) return PlannedRestore{*plan};
-        const auto partial = read_selection(layout_);
-        if (!partial) return tl::unexpected(fail(Exit::usage, partial.error()));
-        return PlannedRestore{*plan, *partial};
+            return failure_of(
+                FailureCause::refusal,
+                "a migration into this cluster is running; see quorate migrate status" +
+                    in_dir(layout_));
+        const auto plan = QUORATE_TRY(as_input(read_restore_plan(layout_)));
+        use_remembered_variables(layout_, plan.source.place);
+        if (!is_partial_restore(plan)) return PlannedRestore{plan};
+        const auto partial = QUORATE_TRY(as_input(read_selection(layout_)));
+        return PlannedRestore{plan, partial};
     }
 
     bool can_upload_to(Ordinal replica) const override { return remote_.is_here(replica); }

@@ -45,15 +45,19 @@ Result<void> submit_to_an_agent(Remote& target,
         if (status->operation && has_arrived(*status->operation)) return {};
         const std::vector<Ordinal> agents = agents_to_ask(*status);
         if (agents.empty() && status->desired == 0U && attempts == 0)
-            return refused("the cluster is paused, so no agent runs; resume it first", "");
+            return failure_of(FailureCause::refusal,
+                              "the cluster is paused, so no agent runs; resume it first");
         if (agents.empty()) continue;
         const auto refusal = ask(agents[attempts++ % agents.size()]);
         if (refusal && refusal->empty()) return {};
-        if (refusal) return refused(*refusal + see_status, "");
+        if (refusal) return failure_of(FailureCause::refusal, *refusal + see_status);
         silence = text_of(refusal.error());
     }
-    if (attempts == 0) return unavailable("no agent answers" + see_status, "");
-    return unknown("no agent has confirmed the request (" + silence + ")" + see_status, "");
+    if (attempts == 0)
+        return from_cluster(unavailable("no agent answers" + see_status, "").value());
+    return failure_of(target.cause_of_unconfirmed_request(),
+                      {FailureKind::unknown,
+                       "no agent has confirmed the request (" + silence + ")" + see_status, ""});
 }
 
 std::string how_to_go_on(const Remote& target, bool can_be_cancelled) {
@@ -61,11 +65,12 @@ std::string how_to_go_on(const Remote& target, bool can_be_cancelled) {
            (can_be_cancelled ? "; to cancel: " + target.command("abort") : "");
 }
 
-Exit report_unsuccessful(const Operation& operation) {
+Result<void> report_unsuccessful(const Operation& operation) {
     const std::string state = state_after_withdrawal(operation);
     if (operation.failure.empty())
-        return fail(Exit::cancelled, operation.title + ": cancelled; " + state);
-    return fail(Exit::failed, operation.title + ": failed: " + operation.failure + "; " + state);
+        return failure_of(FailureCause::cancelled, operation.title + ": cancelled; " + state);
+    return failure_of(FailureCause::other,
+                      operation.title + ": failed: " + operation.failure + "; " + state);
 }
 
 // What a watcher knows of one operation. It keeps the report of the newest record, because the
@@ -112,25 +117,24 @@ bool has_settled(const Operation& done, const ClusterStatus& status) {
 
 }  // namespace
 
-Exit run_operation(Remote& target, const Operation& request, Span timeout) {
+Result<void> run_operation(Remote& target, const Operation& request, Span timeout) {
     {
         const LastWords words("interrupted; the operation may have begun: see " +
                               target.command("status"));
-        if (const auto requested = request_operation(target, request); !requested)
-            return target.print_failure(requested.error());
+        QUORATE_TRY(request_operation(target, request));
     }
     return watch_operation(target, request.id, timeout);
 }
 
 Result<void> request_operation(Remote& target, const Operation& request) {
     const std::string text = agent::request_text(request);
-    QUORATE_TRY(agent::request_in(text));
+    QUORATE_TRY(from_cluster(agent::request_in(text)));
     return submit_to_an_agent(
         target, [&](Ordinal agent) { return target.request(agent, text); },
         [&](const OperationReport& report) { return report.operation.id == request.id; });
 }
 
-Exit watch_operation(Remote& target, OperationId id, Span timeout) {
+Result<void> watch_operation(Remote& target, OperationId id, Span timeout) {
     bool can_be_cancelled = true;
     std::optional<LastWords> words("stopped watching; " + how_to_go_on(target, can_be_cancelled));
     Watched watched(id);
@@ -152,32 +156,35 @@ Exit watch_operation(Remote& target, OperationId id, Span timeout) {
                                       : operation.stage > OperationStage::done;
         if (is_withdrawn) return report_unsuccessful(operation);
         if (watched.is_replaced())
-            return fail(Exit::failed, operation.title +
-                                          ": has ended, but another operation began before its "
-                                          "result was seen; see " +
-                                          target.command("explain"));
+            return failure_of(FailureCause::other,
+                              operation.title +
+                                  ": has ended, but another operation began before its "
+                                  "result was seen; see " +
+                                  target.command("explain"));
         progress.show_step(*watched.report());
-        if (watched.has_ended() && has_settled(operation, *status)) return Exit::ok;
+        if (watched.has_ended() && has_settled(operation, *status)) return {};
         progress.show_problems(*status);
     }
     if (polling.cluster_has_stopped() && target.prompt().is_on_server)
-        return fail(Exit::unreachable,
-                    "this server has stopped; the operation goes on without it. Follow it with "
-                    "quorate wait on another server");
+        return failure_of(
+            FailureCause::unreachable,
+            "this server has stopped; the operation goes on without it. Follow it with "
+            "quorate wait on another server");
     if (polling.cluster_has_stopped())
-        return fail(Exit::unreachable,
-                    "the cluster is no longer running; an unfinished operation goes on after " +
-                        target.command("up"));
+        return failure_of(
+            FailureCause::unreachable,
+            "the cluster is no longer running; an unfinished operation goes on after " +
+                target.command("up"));
     const std::string after = " after " + agent::to_text(timeout) + "; ";
     const std::string title = watched.report() ? watched.report()->operation.title : "operation";
-    const Exit exit =
-        fail(status && status->parked ? Exit::refused : Exit::timed_out,
-             title + (watched.has_ended()
-                          ? ": done, but the cluster is not steady" + after + "see " +
-                                target.command("status")
-                          : ": not finished" + after + how_to_go_on(target, can_be_cancelled)));
+    const auto late = printed_now(
+        status && status->parked ? FailureCause::refusal : FailureCause::timed_out,
+        title + (watched.has_ended()
+                     ? ": done, but the cluster is not steady" + after + "see " +
+                           target.command("status")
+                     : ": not finished" + after + how_to_go_on(target, can_be_cancelled)));
     if (status) print_problems(*status);
-    return exit;
+    return late;
 }
 
 const char* state_after_withdrawal(const Operation& operation) {
@@ -187,18 +194,19 @@ const char* state_after_withdrawal(const Operation& operation) {
     return "restarted replicas go back to their former configuration";
 }
 
-Exit refuse_beside(const Remote& target, const Operation& running) {
-    return fail(Exit::refused, "another operation is under way: " + running.title +
-                                   "; nothing was changed. Follow it with " +
-                                   target.command("wait", " --for steady") +
-                                   ", or cancel it with " + target.command("abort"));
+tl::unexpected<Failure> refuse_beside(const Remote& target, const Operation& running) {
+    return failure_of(FailureCause::refusal, "another operation is under way: " + running.title +
+                                                 "; nothing was changed. Follow it with " +
+                                                 target.command("wait", " --for steady") +
+                                                 ", or cancel it with " + target.command("abort"));
 }
 
 Result<std::optional<Operation>> last_operation(Remote& target) {
     const ClusterStatus status = QUORATE_TRY(target.status());
     if (status.operation) return std::optional(status.operation->operation);
     if (status.phase == agent::Phase::unknown)
-        return unavailable("no agent answers; see " + target.command("status"), "");
+        return from_cluster(
+            unavailable("no agent answers; see " + target.command("status"), "").value());
     return std::optional<Operation>();
 }
 

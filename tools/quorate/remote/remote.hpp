@@ -3,9 +3,8 @@
 // all of them. What only some verbs need is in parts of its own: logs.hpp, certificates.hpp,
 // restores.hpp and tools/quorate/clients/clients.hpp.
 //
-//     const auto target = find_remote(arguments, Needs::agents);
-//     if (!target) return target.error();
-//     const auto status = target->status();
+//     const auto target = QUORATE_TRY(find_remote(arguments, Needs::agents));
+//     const ClusterStatus status = QUORATE_TRY(target->status());
 #pragma once
 
 #include <filesystem>
@@ -17,7 +16,7 @@
 
 #include "adapters/base/result.hpp"
 #include "adapters/status/prompt.hpp"
-#include "tools/cli/exit.hpp"
+#include "tools/cli/failure.hpp"
 #include "tools/quorate/remote/agents.hpp"
 
 namespace quorate::backup {
@@ -69,8 +68,8 @@ class Remote {
 
     // As it is now, also of replicas that were created since the cluster was found.
     virtual Result<ClusterStatus> status() = 0;
-    // Prints all of `quorate status`, and returns its exit code.
-    virtual Exit print_status(const OutputFormat& format) = 0;
+    // Prints all of `quorate status`.
+    virtual Result<void> print_status(const OutputFormat& format) = 0;
     // The command that cancels an unfinished migration. Empty: there is none.
     virtual std::string command_to_cancel_migration() const { return {}; }
 
@@ -102,9 +101,8 @@ class Remote {
         if (!flags.empty()) words.push_back(flags.substr(1));
         return command_line(prompt(), agent::verb_action(std::move(words)));
     }
-    // Both return the exit code. The second is for work on a replica's files, which needs no agent.
-    virtual Exit print_failure(const Failure& failure) const = 0;
-    virtual Exit print_file_failure(const Failure& failure) const { return print_failure(failure); }
+    // Of a request that an agent has got and not confirmed.
+    virtual FailureCause cause_of_unconfirmed_request() const { return FailureCause::unreachable; }
 };
 
 // For copies of a database: the cluster's own folder, or else $TMPDIR, which is often small.

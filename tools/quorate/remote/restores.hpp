@@ -47,8 +47,8 @@ class Restores {
 
     // Returns the command that carries the plan out. It names all of the plan unless that is kept.
     virtual Result<std::string> keep_plan(const PlannedRestore& planned) const = 0;
-    // The one that was kept last, if it may be carried out now. Otherwise prints why not.
-    virtual tl::expected<PlannedRestore, Exit> kept_plan() const = 0;
+    // The one that was kept last, if it may be carried out now.
+    virtual Result<PlannedRestore> kept_plan() const = 0;
 
     virtual bool can_upload_to(Ordinal) const { return true; }
     // Puts the plan's source on the seed's volume (adapters/seed/staged_source.hpp). Where no plan

@@ -16,15 +16,13 @@ void TargetArguments::add_format(const Verb& verb, Formats formats) {
     locator->add_format(verb, format, formats);
 }
 
-FoundRemote find_remote(const TargetArguments& arguments, Needs needs) {
-    FoundRemote target = arguments.locator->find();
-    if (!target) return target;
-    if (needs == Needs::agents)
-        if (const auto runs = target->check_running(); !runs) return not_running(runs.error());
+Result<std::unique_ptr<Remote>> find_remote(const TargetArguments& arguments, Needs needs) {
+    auto target = QUORATE_TRY(arguments.locator->find());
+    if (needs == Needs::agents) QUORATE_TRY(target->check_running());
     if (!arguments.replica || !chosen_replicas(*target, arguments).empty()) return target;
-    return fail(Exit::usage, "--replica: " + target->name() + " has no replica " +
-                                 std::to_string(*arguments.replica) +
-                                 (target->reaches_all_replicas() ? "" : "; use kubectl quorate"));
+    return bad_input("--replica: " + target->name() + " has no replica " +
+                     std::to_string(*arguments.replica) +
+                     (target->reaches_all_replicas() ? "" : "; use kubectl quorate"));
 }
 
 std::vector<Replica> chosen_replicas(const Remote& target, const TargetArguments& arguments) {

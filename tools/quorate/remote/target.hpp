@@ -22,22 +22,6 @@
 
 namespace quorate::cli {
 
-// A Remote, or the exit code after its error was printed.
-class FoundRemote {
-  public:
-    FoundRemote(std::unique_ptr<Remote> remote) : remote_(std::move(remote)) {}
-    FoundRemote(Exit error) : error_(error) {}
-
-    explicit operator bool() const { return remote_ != nullptr; }
-    Remote& operator*() const { return *remote_; }
-    Remote* operator->() const { return remote_.get(); }
-    Exit error() const { return error_; }
-
-  private:
-    std::unique_ptr<Remote> remote_;
-    Exit error_ = Exit::ok;
-};
-
 // `status` has more formats than other verbs.
 enum class Formats { of_results, of_status };
 
@@ -52,16 +36,14 @@ class Locator {
     // Before add_options(): the default of --request-timeout, where there is that option.
     virtual void set_call_timeout(const char* /*duration*/) {}
 
-    virtual FoundRemote find() const = 0;
+    virtual Result<std::unique_ptr<Remote>> find() const = 0;
     // The settings of the cluster's backup, if `store` is its store or empty; otherwise only that
-    // store. If neither names a store, prints that.
-    virtual tl::expected<agent::BackupSettings, Exit> backup_in(const std::string& store) const = 0;
-    tl::expected<std::string, Exit> own_store() const {
-        return backup_in("").map([](const auto& backup) { return backup.store; });
-    }
-    // Runs `quorate snapshot WORDS` where the store is, and returns its exit code. nullopt: this
+    // store. Fails if neither names a store.
+    virtual Result<agent::BackupSettings> backup_in(const std::string& store) const = 0;
+    Result<std::string> own_store() const { return QUORATE_TRY(backup_in("")).store; }
+    // Runs `quorate snapshot WORDS` where the store is. False: nothing was run, and this
     // process can use the store now. `words`: the verb, the store, and what follows.
-    virtual std::optional<Exit> run_at_store(std::vector<std::string> words) const = 0;
+    virtual Result<bool> run_at_store(std::vector<std::string> words) const = 0;
 };
 
 struct TargetArguments {
@@ -77,7 +59,7 @@ struct TargetArguments {
 
 enum class Needs { files, agents };
 // Also checks that the cluster has the replica of --replica.
-FoundRemote find_remote(const TargetArguments& arguments, Needs needs);
+Result<std::unique_ptr<Remote>> find_remote(const TargetArguments& arguments, Needs needs);
 
 // The one that --replica names, or else all.
 std::vector<Replica> chosen_replicas(const Remote& target, const TargetArguments& arguments);

@@ -99,51 +99,52 @@ Result<bool> has_quorum(Remote& target) {
     return std::ranges::any_of(status.members, agent::serves_clients);
 }
 
-std::optional<Exit> watch_or_refuse(Remote& target, const std::string& token, Span timeout) {
-    const auto status = target.status();
-    if (!status) return target.print_failure(status.error());
-    if (status->desired == 0U)
-        return fail(Exit::refused,
-                    "the cluster is paused, and its agents carry out a restore; resume it first. "
-                    "It serves its current data until the restore stops it");
+Result<bool> watch_or_refuse(Remote& target, const std::string& token, Span timeout) {
+    const auto status = QUORATE_TRY(target.status());
+    if (status.desired == 0U)
+        return failure_of(
+            FailureCause::refusal,
+            "the cluster is paused, and its agents carry out a restore; resume it first. "
+            "It serves its current data until the restore stops it");
     // While no agent answers, the one that gets the request refuses it if need be.
     const auto last = last_operation(target).value_or(std::nullopt);
-    if (!last) return std::nullopt;
+    if (!last) return false;
     const bool is_this_plan = last->title.ends_with(title_suffix(token));
     if (is_this_plan && last->stage == OperationStage::done)
-        return fail(Exit::refused,
-                    last->title + ": was carried out already; to restore again, make a new plan");
-    if (has_ended(*last) || last->stage == OperationStage::reverting) return std::nullopt;
+        return failure_of(
+            FailureCause::refusal,
+            last->title + ": was carried out already; to restore again, make a new plan");
+    if (has_ended(*last) || last->stage == OperationStage::reverting) return false;
     if (!is_this_plan)
-        return fail(Exit::refused, "another operation is under way: " + last->title +
-                                       "; wait for it, or cancel it: " + target.command("abort"));
+        return failure_of(FailureCause::refusal,
+                          "another operation is under way: " + last->title +
+                              "; wait for it, or cancel it: " + target.command("abort"));
     std::cout << "this restore is running already" << std::endl;
-    return watch_operation(target, last->id, timeout);
+    QUORATE_TRY(watch_operation(target, last->id, timeout));
+    return true;
 }
 
-Exit apply_restore(Remote& target, const Restores& restores, const RestorePlan& planned,
-                   Span timeout) {
+Result<void> apply_restore(Remote& target, const Restores& restores, const RestorePlan& planned,
+                           Span timeout) {
     const LastWords words(not_requested_yet);
-    const auto candidates = await_seed_candidates(target, restores);
-    if (!candidates) return target.print_failure(candidates.error());
+    const auto candidates = QUORATE_TRY(from_cluster(await_seed_candidates(target, restores)));
     RestorePlan plan = planned;
-    for (const SeedCandidate& one : *candidates)
+    for (const SeedCandidate& one : candidates)
         plan.served = std::max(plan.served, one.revision);
     if (planned.served != Revision{} && plan.served > planned.served)
         std::cout << "the cluster has gone on to revision " << plan.served.value
                   << " since the plan was made; those writes are set aside as well" << std::endl;
     plan.served = std::max(plan.served, plan.highest_related);
     const OperationId id = new_operation_id();
-    const auto seed = upload_to_seed(restores, *candidates, id, plan);
+    const auto seed = upload_to_seed(restores, candidates, id, plan);
     if (!seed) return unusable(seed.error());
     // The same command may have been typed in another terminal during the upload.
-    if (const auto exit = watch_or_refuse(target, plan.token, timeout)) return *exit;
-    const Exit exit = run_operation(target,
-                                    {id, plan.epoch, OperationStage::open, restore_title(plan), "",
-                                     Restore{*seed, false, plan.without_quorum}},
-                                    timeout);
-    if (exit == Exit::ok) std::cout << "restored " << plan.name << std::endl;
-    return exit;
+    if (QUORATE_TRY(watch_or_refuse(target, plan.token, timeout))) return {};
+    const Restore restore{*seed, false, plan.without_quorum};
+    QUORATE_TRY(run_operation(
+        target, {id, plan.epoch, OperationStage::open, restore_title(plan), "", restore}, timeout));
+    std::cout << "restored " << plan.name << std::endl;
+    return {};
 }
 
 }  // namespace quorate::cli

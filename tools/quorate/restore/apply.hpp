@@ -1,12 +1,12 @@
 // What `restore apply` and `recover apply` do with a plan, on a machine and through kubectl: put
 // the snapshot on the volume of one replica, request the restore, and watch. The agents carry it
-// out (core/lifecycles/restore.cpp). All functions print their steps and failures.
+// out (core/lifecycles/restore.cpp). All functions print their steps.
 #pragma once
 
 #include <optional>
 #include <string>
 
-#include "tools/cli/exit.hpp"
+#include "tools/cli/failure.hpp"
 #include "tools/quorate/remote/remote.hpp"
 #include "tools/quorate/restore/plan.hpp"
 
@@ -18,11 +18,12 @@ inline constexpr const char* not_requested_yet = "interrupted; no restore was re
 Result<bool> has_quorum(Remote& target);
 
 // The first step of a command, before it reads the source. Watches the restore of this plan if it
-// is running, and refuses if it is done, another operation runs, or the cluster is paused. nullopt:
-// a restore can be requested.
-std::optional<Exit> watch_or_refuse(Remote& target, const std::string& token, Span timeout);
+// is running, and refuses if it is done, another operation runs, or the cluster is paused. True:
+// it has watched the restore to its end. False: a restore can be requested.
+Result<bool> watch_or_refuse(Remote& target, const std::string& token, Span timeout);
 
 // The caller has checked the plan's token. `timeout` ends only the watching.
-Exit apply_restore(Remote& target, const Restores& restores, const RestorePlan& plan, Span timeout);
+Result<void> apply_restore(Remote& target, const Restores& restores, const RestorePlan& plan,
+                           Span timeout);
 
 }  // namespace quorate::cli

@@ -4,7 +4,7 @@
 
 #include "adapters/backup/deletion.hpp"
 #include "adapters/revisions/kube_object.hpp"
-#include "tools/cli/exit.hpp"
+#include "tools/cli/failure.hpp"
 #include "tools/quorate/remote/await.hpp"
 
 namespace quorate::cli {

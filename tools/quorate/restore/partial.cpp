@@ -146,25 +146,24 @@ struct FetchedKeys {
     SavedKeys saved;
 };
 
-tl::expected<FetchedKeys, Exit> fetch_keys(const KeySelection& selection, const Source& source,
-                                           const fs::path& folder) {
-    auto preview = preview_restore(source, nullptr, folder);
-    if (!preview) return tl::unexpected(preview.error());
-    auto saved = revisions::read_saved_keys(folder / "snapshot.db", selection);
-    if (!saved) return tl::unexpected(fail(Exit::usage, saved.error()));
-    return FetchedKeys{std::move(*preview), std::move(*saved)};
+Result<FetchedKeys> fetch_keys(const KeySelection& selection, const Source& source,
+                               const fs::path& folder) {
+    auto preview = QUORATE_TRY(preview_restore(source, nullptr, folder));
+    auto saved =
+        QUORATE_TRY(as_input(revisions::read_saved_keys(folder / "snapshot.db", selection)));
+    return FetchedKeys{std::move(preview), std::move(saved)};
 }
 
-Exit fail_in_cluster(const Failure& failure, const std::string& next_step) {
-    return fail(failure.kind == FailureKind::refused ? Exit::refused : Exit::unreachable,
-                text_of(failure) + "; " + next_step);
+tl::unexpected<Failure> fail_in_cluster(const Failure& failure, const std::string& next_step) {
+    return from_cluster(Failure{failure.kind, text_of(failure) + "; " + next_step, ""});
 }
 
-Exit fail_while_terminating(const std::string& name) {
-    return fail(Exit::refused,
-                "namespace " + escaped_key(name) +
-                    " is still terminating, and Kubernetes would delete its objects again; try "
-                    "again when it is gone (kubectl describe namespace shows what it waits for)");
+tl::unexpected<Failure> fail_while_terminating(const std::string& name) {
+    return failure_of(
+        FailureCause::refusal,
+        "namespace " + escaped_key(name) +
+            " is still terminating, and Kubernetes would delete its objects again; try "
+            "again when it is gone (kubectl describe namespace shows what it waits for)");
 }
 
 fs::path selection_file(const machine::Layout& layout) {
@@ -208,35 +207,32 @@ std::string partial_restore_options(const PartialRestoreArguments& arguments) {
     return " " + selection_text(*arguments.selection) + (arguments.overwrite ? " --overwrite" : "");
 }
 
-tl::expected<PartialRestorePreview, Exit> preview_partial_restore(
-    const PartialRestoreArguments& arguments, Source source, const ServingMember& member,
-    const fs::path& folder) {
+Result<PartialRestorePreview> preview_partial_restore(const PartialRestoreArguments& arguments,
+                                                      Source source, const ServingMember& member,
+                                                      const fs::path& folder) {
     const KeySelection& selection = *arguments.selection;
     source.asker = backup_owner(member);
     source.workplace = folder;
     if (source.moment == backup::Moment{} && source.name.empty() && has_history(source))
         source.moment = {.deleted_key = selection.name, .deleted_kind = selection.kind};
     await_deletion_in_backup(source, member);
-    if (auto found = check_source(source, warn); !found)
-        return tl::unexpected(fail(Exit::usage, found.error()));
-    const auto fetched = fetch_keys(selection, source, folder);
-    if (!fetched) return tl::unexpected(fetched.error());
-    const auto& [whole, saved] = *fetched;
+    QUORATE_TRY(as_input(check_source(source, warn)));
+    const auto fetched = QUORATE_TRY(fetch_keys(selection, source, folder));
+    const auto& [whole, saved] = fetched;
     if (saved.selected.empty())
-        return tl::unexpected(fail(Exit::usage, whole.plan.name + ": has no key for " +
-                                                    selection_text(selection) +
-                                                    "; check the name, or choose another moment"));
+        return bad_input(whole.plan.name + ": has no key for " + selection_text(selection) +
+                         "; check the name, or choose another moment");
     // Consent covers the values that are read next, and no later write.
     const Revision planned_at = member.client->status(ask_deadline).revision;
     if (planned_at == Revision{})
-        return tl::unexpected(
-            fail(Exit::unreachable, member.origin.member + " does not answer; try again"));
+        return failure_of(FailureCause::unreachable,
+                          member.origin.member + " does not answer; try again");
     const auto current = revisions::read_current_keys(*member.client, saved);
-    if (!current) return tl::unexpected(fail_in_cluster(current.error(), "nothing was changed"));
+    if (!current) return fail_in_cluster(current.error(), "nothing was changed");
     PartialRestorePreview preview{arguments, whole.plan, whole.at, whole.other, {}};
     preview.keys = plan_partial_restore(saved, *current, {arguments.overwrite, planned_at});
     if (!preview.keys.blocking_namespace.empty())
-        return tl::unexpected(fail_while_terminating(preview.keys.blocking_namespace));
+        return fail_while_terminating(preview.keys.blocking_namespace);
     if (!preview.keys.transactions.empty())
         preview.plan.token = partial_token(arguments, saved, member.origin, planned_at);
     for (const auto& [key, content] : saved.selected)
@@ -244,18 +240,17 @@ tl::expected<PartialRestorePreview, Exit> preview_partial_restore(
     return preview;
 }
 
-Exit apply_partial_restore(const PartialRestoreArguments& arguments, const Source& source,
-                           const std::string& token, const ServingMember& member,
-                           const fs::path& folder) {
-    const auto fetched = fetch_keys(*arguments.selection, source, folder);
-    if (!fetched) return fetched.error();
+Result<void> apply_partial_restore(const PartialRestoreArguments& arguments, const Source& source,
+                                   const std::string& token, const ServingMember& member,
+                                   const fs::path& folder) {
+    const auto fetched = QUORATE_TRY(fetch_keys(*arguments.selection, source, folder));
     const Revision planned_at = revision_in_token(token);
-    if (token != partial_token(arguments, fetched->saved, member.origin, planned_at))
-        return fail(Exit::refused,
-                    "the token does not match these options, the saved keys and the current "
-                    "cluster; plan the restore again");
+    if (token != partial_token(arguments, fetched.saved, member.origin, planned_at))
+        return failure_of(FailureCause::refusal,
+                          "the token does not match these options, the saved keys and the current "
+                          "cluster; plan the restore again");
     const auto done =
-        revisions::restore_keys(*member.client, fetched->saved, {arguments.overwrite, planned_at});
+        revisions::restore_keys(*member.client, fetched.saved, {arguments.overwrite, planned_at});
     if (!done)
         return fail_in_cluster(done.error(),
                                "some keys may have been restored; repeat this command to finish");
@@ -263,15 +258,16 @@ Exit apply_partial_restore(const PartialRestoreArguments& arguments, const Sourc
     const std::size_t overwritten = count_of(*done, KeyAction::overwrite);
     std::cout << render_key_steps(*done) << "restored "
               << render_keys(count_of(*done, KeyAction::create) + overwritten) << " from "
-              << fetched->preview.plan.name << "\n";
+              << fetched.preview.plan.name << "\n";
     if (overwritten > 0)
         std::cout << "the overwritten values are those of revision " << planned_at.value << "\n";
     std::cout << std::flush;
     const std::size_t newer = count_of(*done, KeyAction::keep_newer);
-    if (newer == 0) return Exit::ok;
-    return fail(Exit::refused, "kept " + render_keys(newer) +
-                                   " that a client wrote after the plan was made; to replace what "
-                                   "it wrote, plan again with --overwrite");
+    if (newer == 0) return {};
+    return failure_of(FailureCause::refusal,
+                      "kept " + render_keys(newer) +
+                          " that a client wrote after the plan was made; to replace what "
+                          "it wrote, plan again with --overwrite");
 }
 
 std::string render(const PartialRestorePreview& preview, const std::string& apply) {
@@ -326,9 +322,8 @@ Result<void> write_selection(const machine::Layout& layout,
 }
 
 Result<PartialRestoreArguments> read_selection(const machine::Layout& layout) {
-    const auto text = read_file(selection_file(layout));
-    if (!text) return tl::unexpected(text.error());
-    nlohmann::json json = json_in(text->value_or(""));
+    const auto text = QUORATE_TRY(read_file(selection_file(layout)));
+    nlohmann::json json = json_in(text.value_or(""));
     for (const KeySelection::Kind kind : selection_kinds)
         if (json.is_object() && json[selection_option(kind)].is_string())
             return PartialRestoreArguments{

@@ -8,7 +8,7 @@
 
 #include "core/rules/backup/partial_restore.hpp"
 #include "tools/cli/command_line.hpp"
-#include "tools/cli/exit.hpp"
+#include "tools/cli/failure.hpp"
 #include "tools/quorate/remote/member.hpp"
 #include "tools/quorate/restore/plan.hpp"
 
@@ -37,16 +37,16 @@ struct PartialRestorePreview {
     std::size_t opaque_values = 0;  // encrypted at rest
 };
 
-// These two print why they failed. `folder`: has room for one database.
+// `folder`: has room for one database.
 // Without a moment or a snapshot's name in `source`, takes the state before the last deletion of
 // the selected keys.
-tl::expected<PartialRestorePreview, Exit> preview_partial_restore(
-    const PartialRestoreArguments& arguments, Source source, const ServingMember& member,
-    const std::filesystem::path& folder);
+Result<PartialRestorePreview> preview_partial_restore(const PartialRestoreArguments& arguments,
+                                                      Source source, const ServingMember& member,
+                                                      const std::filesystem::path& folder);
 // `source` and `token`: those of the preview. Prints what was written.
-Exit apply_partial_restore(const PartialRestoreArguments& arguments, const Source& source,
-                           const std::string& token, const ServingMember& member,
-                           const std::filesystem::path& folder);
+Result<void> apply_partial_restore(const PartialRestoreArguments& arguments, const Source& source,
+                                   const std::string& token, const ServingMember& member,
+                                   const std::filesystem::path& folder);
 
 // `apply`: the command that carries out the plan.
 std::string render(const PartialRestorePreview& preview, const std::string& apply);

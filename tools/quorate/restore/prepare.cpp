@@ -6,27 +6,24 @@
 #include "adapters/places/pod/beginning.hpp"
 #include "adapters/seed/restored_data.hpp"
 #include "adapters/seed/restorer.hpp"
-#include "tools/cli/exit.hpp"
+#include "tools/cli/failure.hpp"
 
 namespace quorate::cli {
 namespace {
-
-static_assert(static_cast<int>(Exit::snapshot) == agent::status_of_unusable_source);
 
 struct PrepareArguments {
     std::string job;
     std::string config;
 };
 
-Exit run_preparation(const PrepareArguments& arguments) {
-    const auto job = agent::parse_preparation_job(arguments.job);
-    if (!job) return fail(Exit::usage, job.error());
-    const auto done = agent::prepare_data(*job, [&](const agent::Staging& staging) {
-        return pod::fetch_beginning(arguments.config, staging, *job, warn);
+Result<void> run_preparation(const PrepareArguments& arguments) {
+    const auto job = QUORATE_TRY(as_input(agent::parse_preparation_job(arguments.job)));
+    const auto done = agent::prepare_data(job, [&](const agent::Staging& staging) {
+        return pod::fetch_beginning(arguments.config, staging, job, warn);
     });
-    if (done) return Exit::ok;
+    if (done) return {};
     const bool is_final = done.error().kind == FailureKind::refused || is_full_disk(done.error());
-    return fail(is_final ? Exit::snapshot : Exit::failed, done.error());
+    return failure_of(is_final ? FailureCause::snapshot : FailureCause::other, done.error());
 }
 
 }  // namespace

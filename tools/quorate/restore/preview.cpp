@@ -52,20 +52,19 @@ std::string origin_in_words(const RestorePreview& preview) {
 
 }  // namespace
 
-tl::expected<RestorePreview, Exit> preview_restore(const Source& source,
-                                                   const ServingMember* member,
-                                                   const std::filesystem::path& folder) {
+Result<RestorePreview> preview_restore(const Source& source, const ServingMember* member,
+                                       const std::filesystem::path& folder) {
     Source wanted = source;
     if (member != nullptr) wanted.asker = backup_owner(*member);
     const Instant began = clock::since_boot();
     const auto fetched = fetch_source(wanted, folder / "snapshot.db", warn);
-    if (!fetched) return tl::unexpected(unusable(fetched.error()));
-    const auto content = revisions::read_content(folder / "snapshot.db");
-    if (!content) return tl::unexpected(fail(Exit::snapshot, content.error()));
+    if (!fetched) return unusable(fetched.error());
+    const auto content = QUORATE_TRY(
+        with_cause(FailureCause::snapshot, revisions::read_content(folder / "snapshot.db")));
     RestorePreview preview;
     preview.read = clock::since_boot() - began;
     preview.at = fetched->at;
-    preview.content = *content;
+    preview.content = content;
     preview.losses = fetched->losses;
     preview.plan.source = wanted;
     preview.plan.source.name = fetched->snapshot;
@@ -76,9 +75,9 @@ tl::expected<RestorePreview, Exit> preview_restore(const Source& source,
     preview.plan.highest_related = fetched->highest_related;
     const Lineage& own = wanted.asker.lineage;
     if (!own.value.empty() && fetched->cluster != own) preview.other = fetched->cluster;
-    const auto users = revisions::read_users(folder / "snapshot.db");
-    if (!users) return tl::unexpected(fail(Exit::snapshot, users.error()));
-    AuthFacts auth = revisions::auth_facts(*users);
+    const auto users = QUORATE_TRY(
+        with_cause(FailureCause::snapshot, revisions::read_users(folder / "snapshot.db")));
+    AuthFacts auth = revisions::auth_facts(users);
     auth.tls = source.tls;
     auth.is_adopted = source.is_adopted;
     preview.auth = auth_step(auth);
@@ -96,19 +95,18 @@ tl::expected<RestorePreview, Exit> preview_restore(const Source& source,
     preview.copied = clock::since_boot() - asked;
     if (const auto* no = std::get_if<Refused>(&today);
         no != nullptr && no->refusal == Refusal::disk)
-        return tl::unexpected(fail(Exit::failed, no->text));
+        return failure_of(FailureCause::other, no->text);
     if (!std::holds_alternative<Bytes>(today))
-        return tl::unexpected(fail(
-            Exit::failed,
-            member->origin.member + " did not return a snapshot of the current data; try again"));
-    auto changes =
-        revisions::compare_content(folder / "snapshot.db", folder / "today.db", preview.auth);
-    if (!changes) return tl::unexpected(fail(Exit::failed, changes.error()));
-    auth.enabled_today = changes->authentication_today;
+        return failure_of(
+            FailureCause::other,
+            member->origin.member + " did not return a snapshot of the current data; try again");
+    auto changes = QUORATE_TRY(
+        revisions::compare_content(folder / "snapshot.db", folder / "today.db", preview.auth));
+    auth.enabled_today = changes.authentication_today;
     add_losses();
     std::error_code ignored;
     std::filesystem::remove(folder / "today.db", ignored);  // a restore may need its room
-    preview.changes = std::move(*changes);
+    preview.changes = std::move(changes);
     preview.plan.served = member->client->status(ask_deadline).revision;
     return preview;
 }

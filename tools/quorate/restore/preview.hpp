@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "adapters/revisions/content.hpp"
-#include "tools/cli/exit.hpp"
+#include "tools/cli/failure.hpp"
 #include "tools/quorate/remote/member.hpp"
 #include "tools/quorate/restore/plan.hpp"
 
@@ -33,10 +33,8 @@ struct RestorePreview {
 };
 
 // Writes the snapshot to `folder`/snapshot.db. `member`: serves today's data; null: none does.
-// Prints why this failed, and returns the exit code.
-tl::expected<RestorePreview, Exit> preview_restore(const Source& source,
-                                                   const ServingMember* member,
-                                                   const std::filesystem::path& folder);
+Result<RestorePreview> preview_restore(const Source& source, const ServingMember* member,
+                                       const std::filesystem::path& folder);
 
 // `apply`: the command that carries out the plan; empty: it lacks consent, and has no token.
 std::string render(const RestorePreview& preview, const std::string& apply);

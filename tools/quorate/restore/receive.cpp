@@ -51,12 +51,12 @@ void add_restore_receive(const Verb& restore) {
     verb.add_option("--parents", arguments->parents,
                     "the timelines that the snapshot is from, as JSON");
     add_give_up(verb, arguments->give_up);
-    verb.runs([arguments] {
+    verb.runs([arguments]() -> Result<void> {
         if (default_dir() != kube::pod_run_dir)
-            return fail(Exit::usage,
-                        "restore receive is for pods; kubectl quorate restore calls it");
+            return bad_input("restore receive is for pods; kubectl quorate restore calls it");
         const auto done = receive_from_input(*arguments);
-        return done ? Exit::ok : unusable(done.error());
+        if (!done) return unusable(done.error());
+        return {};
     });
 }
 

@@ -61,9 +61,11 @@ std::vector<std::string> choice_words(const Source& source) {
     return words;
 }
 
-Exit unusable(const Failure& failure) {
-    const Exit exit = failure.kind == FailureKind::refused ? Exit::snapshot : Exit::failed;
-    return fail(exit_of(failure, exit), failure);
+tl::unexpected<Failure> unusable(const Failure& failure) {
+    if (lacks_consent(failure)) return failure_of(FailureCause::needs_consent, failure);
+    return failure_of(
+        failure.kind == FailureKind::refused ? FailureCause::snapshot : FailureCause::other,
+        failure);
 }
 
 }  // namespace quorate::cli

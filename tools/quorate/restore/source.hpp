@@ -6,7 +6,7 @@
 #include "adapters/places/machine/beginning.hpp"
 #include "adapters/seed/restore_source.hpp"
 #include "tools/cli/command_line.hpp"
-#include "tools/cli/exit.hpp"
+#include "tools/cli/failure.hpp"
 
 namespace quorate::cli {
 
@@ -26,8 +26,8 @@ void add_source_options(const Verb& verb, Source& source, MomentArguments& momen
 // The same as words, for a command that is printed or run elsewhere.
 std::vector<std::string> choice_words(const Source& source);
 
-// Prints why a snapshot was not used. Damage has a code of its own, so that a script can go on with
+// Why a snapshot was not used. Damage has an exit code of its own, so that a script can go on with
 // an older one.
-Exit unusable(const Failure& failure);
+tl::unexpected<Failure> unusable(const Failure& failure);
 
 }  // namespace quorate::cli

@@ -70,35 +70,32 @@ Result<OperationId> prepare_finish(const Remote& target, CaStore& store, pki::Ca
     return new_rollout_id(CaRollout::finish, ca);
 }
 
-Exit change_ca(Remote& target, CaStore& store, CaRollout step, Span timeout) {
+Result<void> change_ca(Remote& target, CaStore& store, CaRollout step, Span timeout) {
     const bool needs_restarts = store.needs_restarts();
     // The record is read before the CA, which only a running rollout changes.
     const auto last = needs_restarts ? last_operation(target) : std::optional<Operation>();
-    const auto ca = store.read();
-    if (!ca) return fail(Exit::failed, ca.error());
-    if (needs_restarts && pki::has_expired(*ca))
-        return fail(Exit::refused, "the CA has expired; stop all replicas, run " +
-                                       command_for(target, CaRollout::finish) +
-                                       ", and start them again");
-    if (!last) return target.print_failure(last.error());
+    const auto ca = QUORATE_TRY(with_cause(FailureCause::other, store.read()));
+    if (needs_restarts && pki::has_expired(ca))
+        return failure_of(FailureCause::refusal, "the CA has expired; stop all replicas, run " +
+                                                     command_for(target, CaRollout::finish) +
+                                                     ", and start them again");
+    if (!last) return tl::unexpected(last.error());
     if (*last && (*last)->stage < OperationStage::reverting)
         return (*last)->title == title_of_step(step) ? watch_operation(target, (*last)->id, timeout)
                                                      : refuse_beside(target, **last);
-    const auto rollout =
-        step == CaRollout::begin ? new_rollout_id(step, *ca) : prepare_finish(target, store, *ca);
-    if (!rollout) return target.print_failure(rollout.error());
-    const bool has_begun = step == CaRollout::begin && pki::stage_of(*ca) == pki::Stage::next_signs;
+    const auto rollout = QUORATE_TRY(from_cluster(
+        step == CaRollout::begin ? new_rollout_id(step, ca) : prepare_finish(target, store, ca)));
+    const bool has_begun = step == CaRollout::begin && pki::stage_of(ca) == pki::Stage::next_signs;
     if (needs_restarts && !has_begun)
         return store.restart_replicas(
-            {*rollout, {}, OperationStage::open, title_of_step(step), "", Rollout{}}, timeout);
-    const auto advanced = advance_without_restarts(store, *rollout);
-    return advanced ? Exit::ok : target.print_failure(advanced.error());
+            {rollout, {}, OperationStage::open, title_of_step(step), "", Rollout{}}, timeout);
+    return from_cluster(advance_without_restarts(store, rollout));
 }
 
 }  // namespace
 
-Exit rotate_ca(Remote& target, CaStore& store, CaRollout step, Span timeout) {
-    if (const Exit exit = change_ca(target, store, step, timeout); exit != Exit::ok) return exit;
+Result<void> rotate_ca(Remote& target, CaStore& store, CaRollout step, Span timeout) {
+    QUORATE_TRY(change_ca(target, store, step, timeout));
     if (step == CaRollout::finish)
         std::cout << "the CA has been replaced" << std::endl;
     else
@@ -106,7 +103,7 @@ Exit rotate_ca(Remote& target, CaStore& store, CaRollout step, Span timeout) {
                   << store.for_clients()
                   << "once all clients have restarted with the new files, run: "
                   << command_for(target, CaRollout::finish) << std::endl;
-    return Exit::ok;
+    return {};
 }
 
 bool is_ca_rotation(const Operation& operation) {

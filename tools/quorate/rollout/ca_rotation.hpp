@@ -12,8 +12,8 @@
 
 namespace quorate::cli {
 
-// Prints each step and every failure. `timeout` is that of watch_operation().
-Exit rotate_ca(Remote& target, CaStore& store, pki::CaRollout step, Span timeout);
+// Prints each step. `timeout` is that of watch_operation().
+Result<void> rotate_ca(Remote& target, CaStore& store, pki::CaRollout step, Span timeout);
 
 bool is_ca_rotation(const Operation& operation);
 

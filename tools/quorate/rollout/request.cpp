@@ -26,7 +26,7 @@ bool has_same_change(const machine::Layout& layout, const Operation& running,
 
 }  // namespace
 
-Exit roll_out(MachineRemote& target, const RolloutRequest& request, Span timeout) {
+Result<void> roll_out(MachineRemote& target, const RolloutRequest& request, Span timeout) {
     Operation operation;
     operation.id = request.id;
     operation.title = request.title;
@@ -41,21 +41,21 @@ Exit roll_out(MachineRemote& target, const RolloutRequest& request, Span timeout
     const machine::ChangeSharedFiles change_files =
         std::bind_front(&MachineRemote::change_shared_files, &target);
     if (runs_no_replica(layout)) {
-        if (auto changed = change_without_restart(target, request.change); !changed)
-            return fail(Exit::failed, changed.error());
+        QUORATE_TRY(change_without_restart(target, request.change));
         std::cout << request.title << ": done; no replica runs, so none was restarted" << std::endl;
-        return Exit::ok;
+        return {};
     }
     if (desired_replicas_in(layout).value_or(3) < 3)
         warn("with fewer than 3 replicas, the cluster does not serve while a replica restarts");
-    const auto written = change_files([&](const machine::Layout& files) {
+    QUORATE_TRY(change_files([&](const machine::Layout& files) {
         return write_generation(files, request.id, request.change);
-    });
-    if (!written) return fail(Exit::failed, written.error());
-    const Exit exit = run_operation(target, operation, timeout);
-    if (exit == Exit::refused && unfinished_rollout(layout).value_or(Operation()).id != request.id)
+    }));
+    const Result<void> done = run_operation(target, operation, timeout);
+    if (done || done.error().cause != FailureCause::refusal) return done;
+    const auto refusal = printed_now(done.error());
+    if (unfinished_rollout(layout).value_or(Operation()).id != request.id)
         discard_generation(change_files, request.id);
-    return exit;
+    return refusal;
 }
 
 Result<void> change_without_restart(const MachineRemote& target,

@@ -16,9 +16,9 @@ struct RolloutRequest {
     machine::SetupChange change = {};
 };
 
-// Writes the generation, and prints each step and every failure. If an earlier command has asked
+// Writes the generation, and prints each step. If an earlier command has asked
 // for the same change, this one watches that rollout.
-Exit roll_out(MachineRemote& target, const RolloutRequest& request, Span timeout);
+Result<void> roll_out(MachineRemote& target, const RolloutRequest& request, Span timeout);
 
 Result<void> change_without_restart(const MachineRemote& target,
                                     const machine::SetupChange& change);

@@ -11,7 +11,6 @@
 #include "adapters/places/server/directory.hpp"
 #include "adapters/places/server/server.hpp"
 #include "adapters/process/etcd_binary.hpp"
-#include "tools/cli/duration.hpp"
 #include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/remote/server.hpp"
 #include "tools/quorate/server/roster.hpp"
@@ -144,26 +143,25 @@ Result<void> start_service(const machine::Layout& layout, bool has_new_options) 
 }
 
 // A service that tries to join by itself holds the ports that this command needs.
-tl::expected<servers::StartOutcome, Exit> join_in_place_of_service(
-    const ServerArguments& arguments) {
+Result<servers::StartOutcome> join_in_place_of_service(const ServerArguments& arguments) {
     std::cout << "stopping the service to join in its place; after an interruption, repeat this "
                  "command"
               << std::endl;
-    if (auto stopped = run_tool({"systemctl", "stop", "quorate"}); !stopped)
-        return tl::unexpected(fail(Exit::failed, stopped.error()));
+    QUORATE_TRY(run_tool({"systemctl", "stop", "quorate"}));
     const auto outcome = start_server(arguments);
     if (outcome) return outcome;
+    const auto not_joined = printed_now(outcome.error());
     if (auto started = run_tool({"systemctl", "--no-block", "start", "quorate"}); !started)
         warn(text_of(started.error()));
-    return outcome;
+    return not_joined;
 }
 
-Exit leave_as_the_last(const machine::Layout& layout, Span timeout) {
+Result<void> leave_as_the_last(const machine::Layout& layout, Span timeout) {
     const auto acceptor = servers::read_acceptor(layout).value_or(std::nullopt);
     if (acceptor && acceptor->accepted && acceptor->accepted->state.servers.size() > 1)
-        return fail(Exit::usage, "--end-cluster: the cluster has " +
-                                     std::to_string(acceptor->accepted->state.servers.size()) +
-                                     " servers; leave the option out");
+        return bad_input("--end-cluster: the cluster has " +
+                         std::to_string(acceptor->accepted->state.servers.size()) +
+                         " servers; leave the option out");
     std::cout << "the cluster ends; its data of "
               << render_size(allocated_below(layout.root()).value_or(0)) << " is kept" << std::endl;
     return leave_alone(layout, timeout);
@@ -194,7 +192,7 @@ std::string unit_text(const std::filesystem::path& program, const std::filesyste
     return text;
 }
 
-Exit await_vote(const machine::Layout& layout, Span timeout, const std::string& unit) {
+Result<void> await_vote(const machine::Layout& layout, Span timeout, const std::string& unit) {
     ServerRemote target(layout);
     Progress progress(std::cout);
     for (Polling polling(timeout, milliseconds(200)); polling.next();) {
@@ -206,56 +204,49 @@ Exit await_vote(const machine::Layout& layout, Span timeout, const std::string& 
                 member.role == agent::Role::voter) {
                 std::cout << "server " << member.name << " serves: "
                           << servers::tolerance_of(static_cast<std::uint32_t>(voters)) << std::endl;
-                return Exit::ok;
+                return {};
             }
         progress.show_problems(status);
     }
-    return fail(Exit::timed_out, "the server is installed, and does not serve yet; see " +
-                                     target.command("status") + " and journalctl --unit " + unit);
+    return failure_of(FailureCause::timed_out,
+                      "the server is installed, and does not serve yet; see " +
+                          target.command("status") + " and journalctl --unit " + unit);
 }
 
-Exit install_server(ServerArguments arguments) {
+Result<void> install_server(ServerArguments arguments) {
     const machine::Layout layout = home_at(arguments.dir);
-    if (auto possible = check_installation(arguments, layout); !possible)
-        return fail(Exit::usage, possible.error());
+    QUORATE_TRY(as_input(check_installation(arguments, layout)));
     arguments.options.config_dir = service_config_dir;
     const auto options_before = options_in(layout);
-    const auto outcome = awaits_rejoining(layout) && !is_server(layout) && present(unit_file)
-                             ? join_in_place_of_service(arguments)
-                             : start_server(arguments);
-    if (!outcome) return outcome.error();
-    if (auto started = start_service(layout, options_in(layout) != options_before); !started)
-        return fail(Exit::failed, started.error());
-    if (const Exit exit =
-            await_vote(layout, *duration_of("--timeout", arguments.timeout), "quorate");
-        exit != Exit::ok)
-        return exit;
-    if (*outcome == servers::StartOutcome::founded && arguments.options.doors.empty())
-        if (auto invited = print_invitation(layout, hours(1)); !invited)
-            return fail(Exit::failed, invited.error());
-    return Exit::ok;
+    const auto outcome =
+        QUORATE_TRY(awaits_rejoining(layout) && !is_server(layout) && present(unit_file)
+                        ? join_in_place_of_service(arguments)
+                        : start_server(arguments));
+    QUORATE_TRY(start_service(layout, options_in(layout) != options_before));
+    QUORATE_TRY(await_vote(layout, arguments.timeout, "quorate"));
+    if (outcome == servers::StartOutcome::founded && arguments.options.doors.empty())
+        QUORATE_TRY(print_invitation(layout, hours(1)));
+    return {};
 }
 
-Exit uninstall_server(const machine::Layout& layout, Leaving leaving, Span timeout) {
-    if (auto own = must_not_be_adopted(layout); !own) return fail(Exit::usage, own.error());
+Result<void> uninstall_server(const machine::Layout& layout, Leaving leaving, Span timeout) {
+    QUORATE_TRY(must_not_be_adopted(layout));
     const bool has_unit = is_installed(layout);
     if (has_unit && ::geteuid() != 0)
-        return fail(Exit::usage, "server uninstall: needs root; run it with sudo");
+        return bad_input("server uninstall: needs root; run it with sudo");
     const bool has_left = servers::is_marked_as_removed(layout);
-    if (auto server = must_be_a_server(layout); !server && !has_unit && !has_left)
-        return fail(Exit::usage, server.error());
+    if (auto server = must_be_a_server(layout); !server && !has_unit && !has_left) return server;
     if (is_server(layout) || has_left) {
-        const Exit left = has_left || leaving == Leaving::alone ? leave_alone(layout, timeout)
-                          : leaving == Leaving::as_the_last     ? leave_as_the_last(layout, timeout)
-                                                                : leave_cluster(layout, timeout);
-        if (left != Exit::ok) return left;
+        QUORATE_TRY(has_left || leaving == Leaving::alone ? leave_alone(layout, timeout)
+                    : leaving == Leaving::as_the_last     ? leave_as_the_last(layout, timeout)
+                                                          : leave_cluster(layout, timeout));
     }
-    if (!has_unit) return Exit::ok;
-    if (auto removed = remove_service(); !removed) return fail(Exit::failed, removed.error());
-    if (auto clean = servers::unmark(layout); !clean) return fail(Exit::failed, clean.error());
+    if (!has_unit) return {};
+    QUORATE_TRY(remove_service());
+    QUORATE_TRY(servers::unmark(layout));
     std::cout << "the service is removed; the user " << service_user << " and "
               << layout.root().string() << " are kept" << std::endl;
-    return Exit::ok;
+    return {};
 }
 
 }  // namespace quorate::cli

@@ -16,7 +16,7 @@ std::string service_dir();
 std::string unit_text(const std::filesystem::path& program, const std::filesystem::path& dir);
 
 // Returns when the member of this server votes. May be repeated.
-Exit install_server(ServerArguments arguments);
+Result<void> install_server(ServerArguments arguments);
 
 enum class Leaving {
     with_the_others,
@@ -24,9 +24,9 @@ enum class Leaving {
     as_the_last,  // refused if the cluster has other servers
 };
 // Also for a server that was not installed: it then only leaves.
-Exit uninstall_server(const machine::Layout& layout, Leaving leaving, Span timeout);
+Result<void> uninstall_server(const machine::Layout& layout, Leaving leaving, Span timeout);
 
 // Until the member of this server votes and serves. Prints what it waits for, and how it ends.
-Exit await_vote(const machine::Layout& layout, Span timeout, const std::string& unit);
+Result<void> await_vote(const machine::Layout& layout, Span timeout, const std::string& unit);
 
 }  // namespace quorate::cli

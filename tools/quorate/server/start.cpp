@@ -20,7 +20,6 @@
 #include "adapters/servers/hosts_file.hpp"
 #include "adapters/servers/network.hpp"
 #include "core/rules/etcd_versions.hpp"
-#include "tools/cli/duration.hpp"
 #include "tools/quorate/adopt/member_adoption.hpp"
 #include "tools/quorate/give_up.hpp"
 #include "tools/quorate/server/service.hpp"
@@ -147,7 +146,7 @@ Result<StartOutcome> found_or_join(const ServerArguments& arguments, Span patien
 }
 
 // The next program has no token in its arguments, and no option that founds.
-Exit run_again(const ServerArguments& arguments, const std::filesystem::path& program) {
+Result<void> run_again(const ServerArguments& arguments, const std::filesystem::path& program) {
     std::vector<std::string> words{"quorate", "server", "--dir", home_at(arguments.dir).root()};
     if (!arguments.hosts_file.empty())
         words.insert(words.end(), {"--hosts-file", arguments.hosts_file});
@@ -159,32 +158,28 @@ Exit run_again(const ServerArguments& arguments, const std::filesystem::path& pr
         pointers.push_back(word.data());
     pointers.push_back(nullptr);
     ::execv(program.c_str(), pointers.data());
-    return fail(Exit::failed, failed("run", errno, program).value());
+    return failed("run", errno, program);
 }
 
-Exit run_until_stopped(const ServerArguments& arguments, const std::filesystem::path& hosts_file) {
+Result<void> run_until_stopped(const ServerArguments& arguments,
+                               const std::filesystem::path& hosts_file) {
     const machine::Layout layout = home_at(arguments.dir);
     const std::filesystem::path program = installed_program();
-    const auto lock = lock_for_up(layout);
-    if (!lock) return fail(Exit::failed, lock.error());
-    note_pid(*lock);
-    if (auto used = arguments.adopted ? servers::prepare_adopted_volume(layout, *arguments.adopted)
-                                      : servers::use_as_hosts_file(hosts_file);
-        !used)
-        return fail(Exit::failed, used.error());
+    const auto lock = QUORATE_TRY(lock_for_up(layout));
+    note_pid(lock);
+    QUORATE_TRY(arguments.adopted ? servers::prepare_adopted_volume(layout, *arguments.adopted)
+                                  : servers::use_as_hosts_file(hosts_file));
 
-    const auto end = servers::run_server(layout, hosts_file, print_now);
-    if (!end) return fail(Exit::failed, end.error());
-    if (*end == servers::ServerEnd::reload) {
+    const auto end = QUORATE_TRY(servers::run_server(layout, hosts_file, print_now));
+    if (end == servers::ServerEnd::reload) {
         print_now("reloading " + program.string() + "; etcd keeps running");
         return run_again(arguments, program);
     }
-    if (*end == servers::ServerEnd::stopped) return Exit::ok;
-    const auto folder = servers::set_server_aside(layout, *lock);
-    if (!folder) return fail(Exit::failed, folder.error());
+    if (end == servers::ServerEnd::stopped) return {};
+    const auto folder = QUORATE_TRY(servers::set_server_aside(layout, lock));
     print_now("this server was removed from its cluster; its data is in " +
-              (arguments.adopted ? arguments.adopted->data_directory() : *folder).string());
-    return Exit::ok;
+              (arguments.adopted ? arguments.adopted->data_directory() : folder).string());
+    return {};
 }
 
 Result<void> check_start(const machine::Layout& layout, const std::filesystem::path& hosts_file) {
@@ -259,40 +254,33 @@ void add_start_options(const Verb& verb, ServerArguments& arguments) {
         .show_default();
 }
 
-tl::expected<StartOutcome, Exit> start_server(const ServerArguments& arguments) {
+Result<StartOutcome> start_server(const ServerArguments& arguments) {
     ::signal(SIGPIPE, SIG_IGN);  // OpenSSL may write to a connection that is closed
-    const auto patience = duration_of("--timeout", arguments.timeout);
-    if (!patience) return tl::unexpected(Exit::usage);
-    const auto outcome = found_or_join(arguments, *patience);
-    if (outcome) return *outcome;
-    const bool is_refused = outcome.error().kind == FailureKind::refused;
-    return tl::unexpected(fail(is_refused ? Exit::usage : Exit::unreachable, outcome.error()));
+    return with_cause_by_kind(FailureCause::input, FailureCause::unreachable,
+                              found_or_join(arguments, arguments.timeout));
 }
 
-Exit serve(const ServerArguments& arguments) {
+Result<void> serve(const ServerArguments& arguments) {
     const machine::Layout layout = home_at(arguments.dir);
     if (const auto pid = running_up(layout))
-        return fail(Exit::usage, layout.root().string() + ": is in use by process " +
-                                     std::to_string(*pid) + "; stop that first");
-    if (auto owned = must_own(layout); !owned) return fail(Exit::usage, owned.error());
+        return bad_input(layout.root().string() + ": is in use by process " + std::to_string(*pid) +
+                         "; stop that first");
+    QUORATE_TRY(must_own(layout));
     const std::filesystem::path hosts_file = arguments.hosts_file.empty()
                                                  ? servers::own_hosts_file(layout)
                                                  : home_at(arguments.hosts_file).root();
-    if (auto usable =
-            arguments.adopted ? check_is_adopted(layout) : check_start(layout, hosts_file);
-        !usable)
-        return fail(Exit::usage, usable.error());
+    QUORATE_TRY(
+        as_input(arguments.adopted ? check_is_adopted(layout) : check_start(layout, hosts_file)));
 
-    const auto outcome = start_server(arguments);
-    if (!outcome) return outcome.error();
-    if (*outcome == StartOutcome::founded) {
+    const auto outcome = QUORATE_TRY(start_server(arguments));
+    if (outcome == StartOutcome::founded) {
         print_now("founded the cluster " + cluster_name(layout));
         if (arguments.options.doors.empty())
             if (auto invited = print_invitation(layout, hours(1)); !invited)
                 warn(text_of(invited.error()));
     }
-    if (*outcome == StartOutcome::joined) print_now("joins the cluster " + cluster_name(layout));
-    if (*outcome != StartOutcome::was_a_server || !arguments.token.empty())
+    if (outcome == StartOutcome::joined) print_now("joins the cluster " + cluster_name(layout));
+    if (outcome != StartOutcome::was_a_server || !arguments.token.empty())
         return run_again(arguments, installed_program());
     return run_until_stopped(arguments, hosts_file);
 }

@@ -26,7 +26,7 @@ struct ServerArguments {
     std::string datastore;
     Source from;
     MomentArguments moment;
-    std::string timeout = "5m";
+    Duration timeout = "5m";
     std::string hosts_file;
     // Only for `quorate adopt add`, as in ServerStart.
     std::optional<ReplicaAddress> new_member;
@@ -38,11 +38,11 @@ struct ServerArguments {
 
 void add_start_options(const Verb& verb, ServerArguments& arguments);
 
-// Founds or joins, unless the directory is that of a server already. Prints every failure.
-tl::expected<servers::StartOutcome, Exit> start_server(const ServerArguments& arguments);
+// Founds or joins, unless the directory is that of a server already.
+Result<servers::StartOutcome> start_server(const ServerArguments& arguments);
 
 // `quorate server`. Returns when the server is stopped or removed.
-Exit serve(const ServerArguments& arguments);
+Result<void> serve(const ServerArguments& arguments);
 
 Result<servers::Token> join_token_of(const machine::Layout& layout, Span valid_for);
 // Prints the command with which another machine joins through this server until the token expires.

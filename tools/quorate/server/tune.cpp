@@ -23,22 +23,22 @@ DiskSpeeds disk_speeds_in(const ClusterStatus& status, const agent::Choices& cho
     return speeds;
 }
 
-Exit transfer_leadership(MachineRemote& target, const ClusterStatus& status, MemberId to) {
-    const auto leader = target.member(MemberChoice::leader);
-    if (!leader) return target.print_failure(leader.error());
+Result<void> transfer_leadership(MachineRemote& target, const ClusterStatus& status, MemberId to) {
+    const auto leader = QUORATE_TRY(from_cluster(target.member(MemberChoice::leader)));
     const std::string name =
         std::ranges::find(status.members, to, &agent::MemberReport::member_id)->name;
-    if (!std::holds_alternative<Done>(leader->client->move_leader(to, seconds(10))))
-        return fail(Exit::failed, "the leader's disk is slow, and " + name + " did not take over");
+    if (!std::holds_alternative<Done>(leader.client->move_leader(to, seconds(10))))
+        return failure_of(FailureCause::other,
+                          "the leader's disk is slow, and " + name + " did not take over");
     std::cout << name << " leads now, since its disk is faster" << std::endl;
-    return Exit::ok;
+    return {};
 }
 
-Exit raise_election_timeout(MachineRemote& target, const ClusterStatus& status, Span to,
-                            Span timeout) {
+Result<void> raise_election_timeout(MachineRemote& target, const ClusterStatus& status, Span to,
+                                    Span timeout) {
     const std::string title = "set election_timeout=" + to_text(to) + " for slow disks";
     // It has failed, or a person has cancelled it. Each new attempt would restart members again.
-    if (status.operation && status.operation->operation.title == title) return Exit::ok;
+    if (status.operation && status.operation->operation.title == title) return {};
     return roll_out(target,
                     {new_operation_id(), title, {.values = {{"election_timeout", to_text(to)}}}},
                     timeout);
@@ -46,20 +46,18 @@ Exit raise_election_timeout(MachineRemote& target, const ClusterStatus& status, 
 
 }  // namespace
 
-Exit tune_for_slow_disks(const machine::Layout& layout, Span timeout) {
-    if (auto runs = must_run(layout); !runs) return not_running(runs.error());
+Result<void> tune_for_slow_disks(const machine::Layout& layout, Span timeout) {
+    QUORATE_TRY(must_run(layout));
     const auto target = machine_remote(layout);
-    const auto status = target->status();
-    if (!status) return target->print_failure(status.error());
-    const auto setup = kept_setup(layout);
-    if (!setup) return fail(Exit::failed, setup.error());
+    const auto status = QUORATE_TRY(target->status());
+    const auto setup = QUORATE_TRY(kept_setup(layout));
 
-    const SlowDiskPlan plan = plan_for_slow_disks(disk_speeds_in(*status, setup->choices));
+    const SlowDiskPlan plan = plan_for_slow_disks(disk_speeds_in(status, setup.choices));
     if (const auto* transfer = std::get_if<LeadershipTransfer>(&plan))
-        return transfer_leadership(*target, *status, transfer->to);
+        return transfer_leadership(*target, status, transfer->to);
     if (const auto* raise = std::get_if<RaiseElectionTimeout>(&plan))
-        return raise_election_timeout(*target, *status, raise->to, timeout);
-    return Exit::ok;
+        return raise_election_timeout(*target, status, raise->to, timeout);
+    return {};
 }
 
 }  // namespace quorate::cli

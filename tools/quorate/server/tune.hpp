@@ -3,11 +3,11 @@
 #pragma once
 
 #include "adapters/machine/layout.hpp"
-#include "tools/cli/exit.hpp"
+#include "tools/cli/failure.hpp"
 
 namespace quorate::cli {
 
 // Prints nothing if there is nothing to do. `timeout`: how long to watch each restart.
-Exit tune_for_slow_disks(const machine::Layout& layout, Span timeout);
+Result<void> tune_for_slow_disks(const machine::Layout& layout, Span timeout);
 
 }  // namespace quorate::cli

@@ -10,7 +10,7 @@
 #include "adapters/places/machine/backup_setup.hpp"
 #include "adapters/places/machine/client_env.hpp"
 #include "core/base/limits.hpp"
-#include "tools/cli/exit.hpp"
+#include "tools/cli/failure.hpp"
 #include "tools/cli/ports.hpp"
 
 namespace quorate::cli {
@@ -55,9 +55,9 @@ bool holds_volumes(const machine::Layout& layout) {
 
 Result<void> check_replicas(std::int64_t replicas) {
     if (replicas < 0 || replicas > limits::replicas_max)
-        return refused("a cluster can have 0 to " + std::to_string(limits::replicas_max) +
-                           " replicas, not " + std::to_string(replicas),
-                       "replicas");
+        return bad_input("a cluster can have 0 to " + std::to_string(limits::replicas_max) +
+                             " replicas, not " + std::to_string(replicas),
+                         "replicas");
     return {};
 }
 

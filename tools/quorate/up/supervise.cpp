@@ -52,31 +52,32 @@ void print_first_commands(const UpPlan& plan) {
 
 }  // namespace
 
-Exit supervise_attached(const UpPlan& plan) {
+Result<void> supervise_attached(const UpPlan& plan) {
     Live live(plan.layout, "Ctrl-C stops, data is kept",
               [&] { return cluster_status(plan.layout); });
     supervise(
         plan, [&](const std::string& line) { live.print_line(line); }, [] {},
         [&] { live.note_stop(); });
-    return Exit::ok;
+    return {};
 }
 
-Exit supervise_detached(const UpPlan& plan, const machine::FileLock& lock) {
+Result<void> supervise_detached(const UpPlan& plan, const machine::FileLock& lock) {
     int ends[2];
-    if (::pipe2(ends, O_CLOEXEC) != 0) return fail(Exit::failed, "cannot create a pipe");
+    if (::pipe2(ends, O_CLOEXEC) != 0)
+        return failure_of(FailureCause::other, "cannot create a pipe");
     const pid_t pid = ::fork();
-    if (pid < 0) return fail(Exit::failed, "cannot start a process in the background");
+    if (pid < 0) return failure_of(FailureCause::other, "cannot start a process in the background");
     if (pid > 0) {
         ::close(ends[1]);
         char word = 0;
         const bool started = ::read(ends[0], &word, 1) == 1;
         if (!started)
-            return fail(
-                Exit::failed,
+            return failure_of(
+                FailureCause::other,
                 "the background process exited before starting the agents; the reason is in " +
                     plan.layout.up_log().string());
         print_first_commands(plan);
-        return Exit::ok;
+        return {};
     }
     ::setsid();
     const int null = ::open("/dev/null", O_RDONLY | O_CLOEXEC);
@@ -95,7 +96,7 @@ Exit supervise_detached(const UpPlan& plan, const machine::FileLock& lock) {
                 warn("the command that started this background process has exited");
         },
         [] {});
-    return Exit::ok;
+    return {};
 }
 
 Result<machine::FileLock> lock_for_up(const machine::Layout& layout) {

@@ -2,15 +2,15 @@
 #pragma once
 
 #include "adapters/machine/file_lock.hpp"
-#include "tools/cli/exit.hpp"
+#include "tools/cli/failure.hpp"
 #include "tools/quorate/up/plan.hpp"
 
 namespace quorate::cli {
 
 // In this process, with a live view of the cluster.
-Exit supervise_attached(const UpPlan& plan);
+Result<void> supervise_attached(const UpPlan& plan);
 // In a child without a terminal. In the parent it returns once the first agents have started.
-Exit supervise_detached(const UpPlan& plan, const machine::FileLock& lock);
+Result<void> supervise_detached(const UpPlan& plan, const machine::FileLock& lock);
 
 // Takes the lock that an `up` or a server holds until it ends. It waits for other commands, which
 // hold that lock for a moment to see whether one runs.

@@ -36,7 +36,7 @@ struct AdoptArguments {
     bool founds = false;
     std::vector<std::string> doors;
     bool describes = false;
-    std::string timeout = "5m";
+    Duration timeout = "5m";
     std::vector<std::string> command;
 };
 
@@ -47,19 +47,15 @@ agent::OwnersAccess with_absolute_paths(agent::OwnersAccess access) {
 }
 
 // Only root can read the variables of another user's process, and change a unit.
-tl::expected<EtcdUnit, Exit> unit_of(const AdoptArguments& arguments, const std::string& verb) {
-    if (::geteuid() != 0)
-        return tl::unexpected(
-            fail(Exit::usage, "adopt " + verb + ": needs root; run it with sudo"));
+Result<EtcdUnit> unit_of(const AdoptArguments& arguments, const std::string& verb) {
+    if (::geteuid() != 0) return bad_input("adopt " + verb + ": needs root; run it with sudo");
     if (arguments.access.user.find_first_of(" \t\n\"'\\$%;") != std::string::npos)
-        return tl::unexpected(fail(Exit::usage, "--user " + arguments.access.user +
-                                                    ": a unit of systemd cannot name this user"));
+        return bad_input("--user " + arguments.access.user +
+                         ": a unit of systemd cannot name this user");
     ::signal(SIGPIPE, SIG_IGN);  // OpenSSL may write to a connection that is closed
     // gRPC's own resolver waits for DNS even for a name in /etc/hosts, which etcd finds at once.
     ::setenv("GRPC_DNS_RESOLVER", "native", 0);
-    auto unit = EtcdUnit::find(arguments.unit);
-    if (unit) return *unit;
-    return tl::unexpected(fail(Exit::refused, unit.error()));
+    return with_cause(FailureCause::refusal, EtcdUnit::find(arguments.unit));
 }
 
 Result<AdoptionPlan> plan_of(const AdoptArguments& arguments, const EtcdUnit& unit) {
@@ -78,29 +74,26 @@ std::string apply_command(const AdoptArguments& arguments, const std::string& to
     return line;
 }
 
-Exit plan_verb(const AdoptArguments& arguments) {
-    const auto unit = unit_of(arguments, "plan");
-    if (!unit) return unit.error();
-    if (present(unit->drop_in()))
-        return fail(Exit::refused,
-                    unit->name() +
-                        ": starts Quorate already; see quorate status. If an adoption "
-                        "was interrupted, run quorate adopt apply or quorate adopt undo");
-    const auto plan = plan_of(arguments, *unit);
-    if (!plan) return fail(Exit::refused, plan.error());
-    print_adoption_plan(*plan, home_at(arguments.dir), apply_command(arguments, plan->token),
+Result<void> plan_verb(const AdoptArguments& arguments) {
+    const auto unit = QUORATE_TRY(unit_of(arguments, "plan"));
+    if (present(unit.drop_in()))
+        return failure_of(FailureCause::refusal,
+                          unit.name() +
+                              ": starts Quorate already; see quorate status. If an adoption "
+                              "was interrupted, run quorate adopt apply or quorate adopt undo");
+    const auto plan = QUORATE_TRY(with_cause(FailureCause::refusal, plan_of(arguments, unit)));
+    print_adoption_plan(plan, home_at(arguments.dir), apply_command(arguments, plan.token),
                         arguments.output);
-    return Exit::ok;
+    return {};
 }
 
-Exit print_next_command(const AdoptArguments& arguments, const AdoptionPlan& plan) {
-    if (plan.has_agents || plan.members.size() == 1) return Exit::ok;
-    const auto token = join_token_of(home_at(arguments.dir), hours(1));
-    if (!token) return fail(Exit::failed, token.error());
+Result<void> print_next_command(const AdoptArguments& arguments, const AdoptionPlan& plan) {
+    if (plan.has_agents || plan.members.size() == 1) return {};
+    const auto token = QUORATE_TRY(join_token_of(home_at(arguments.dir), hours(1)));
     std::cout << "Within an hour, run this on the machine of each other member:\n  "
-              << apply_command(arguments, plan.token) << " --join-token " << token->text
+              << apply_command(arguments, plan.token) << " --join-token " << token.text
               << std::endl;
-    return Exit::ok;
+    return {};
 }
 
 Result<AdoptionRequest> request_to_apply(const AdoptArguments& arguments, const EtcdUnit& unit) {
@@ -129,43 +122,34 @@ Result<AdoptionRequest> request_to_undo(const AdoptArguments& arguments, const E
     return AdoptionRequest{.goal = Manager::owner, .is_forced = arguments.is_forced};
 }
 
-tl::expected<machine::FileLock, Exit> lock_for_change(const EtcdUnit& unit) {
+Result<machine::FileLock> lock_for_change(const EtcdUnit& unit) {
     auto lock = machine::FileLock::attempt(adoption_lock);
     if (!lock)
-        return tl::unexpected(
-            fail(Exit::refused, "another quorate adopt runs on this machine; wait for it"));
-    if (auto loaded = unit.load_what_is_written(); !loaded)
-        return tl::unexpected(fail(Exit::failed, loaded.error()));
+        return failure_of(FailureCause::refusal,
+                          "another quorate adopt runs on this machine; wait for it");
+    QUORATE_TRY(unit.load_what_is_written());
     return std::move(*lock);
 }
 
-Exit hand_over_verb(const AdoptArguments& arguments, Manager goal) {
-    const auto timeout = duration_of("--timeout", arguments.timeout);
-    if (!timeout) return Exit::usage;
-    const auto unit = unit_of(arguments, goal == Manager::quorate ? "apply" : "undo");
-    if (!unit) return unit.error();
-    const auto lock = lock_for_change(*unit);
-    if (!lock) return lock.error();
-    auto request = goal == Manager::quorate ? request_to_apply(arguments, *unit)
-                                            : request_to_undo(arguments, *unit);
-    if (!request) return fail(Exit::refused, request.error());
-    request->timeout = *timeout;
-    const Exit exit = hand_over_member(*unit, home_at(arguments.dir), *request);
-    return exit == Exit::ok && request->plan ? print_next_command(arguments, *request->plan) : exit;
+Result<void> hand_over_verb(const AdoptArguments& arguments, Manager goal) {
+    const auto unit = QUORATE_TRY(unit_of(arguments, goal == Manager::quorate ? "apply" : "undo"));
+    const auto lock = QUORATE_TRY(lock_for_change(unit));
+    auto request = QUORATE_TRY(with_cause(
+        FailureCause::refusal, goal == Manager::quorate ? request_to_apply(arguments, unit)
+                                                        : request_to_undo(arguments, unit)));
+    request.timeout = arguments.timeout;
+    QUORATE_TRY(hand_over_member(unit, home_at(arguments.dir), request));
+    return request.plan ? print_next_command(arguments, *request.plan) : Result<void>();
 }
 
-Exit add_member_verb(const AdoptArguments& arguments) {
-    const auto timeout = duration_of("--timeout", arguments.timeout);
-    if (!timeout) return Exit::usage;
-    if (arguments.unit.empty()) return fail(Exit::usage, "adopt add: needs --unit, such as etcd");
+Result<void> add_member_verb(const AdoptArguments& arguments) {
+    if (arguments.unit.empty()) return bad_input("adopt add: needs --unit, such as etcd");
     if (!arguments.founds && arguments.doors.empty())
-        return fail(Exit::usage,
-                    "adopt add: needs --cluster-init or --server; quorate token create "
-                    "prints the command for an existing cluster");
-    const auto unit = unit_of(arguments, "add");
-    if (!unit) return unit.error();
-    const auto lock = lock_for_change(*unit);
-    if (!lock) return lock.error();
+        return bad_input(
+            "adopt add: needs --cluster-init or --server; quorate token create "
+            "prints the command for an existing cluster");
+    const auto unit = QUORATE_TRY(unit_of(arguments, "add"));
+    const auto lock = QUORATE_TRY(lock_for_change(unit));
     ServerArguments server;
     server.dir = arguments.dir;
     server.founds = arguments.founds;
@@ -173,26 +157,26 @@ Exit add_member_verb(const AdoptArguments& arguments) {
     server.token = arguments.join_token;
     server.timeout = arguments.timeout;
     if (arguments.port_base != servers::default_port_base) server.port_base = arguments.port_base;
-    return add_member(*unit, with_absolute_paths(arguments.access), std::move(server), *timeout);
+    return add_member(unit, with_absolute_paths(arguments.access), std::move(server),
+                      arguments.timeout);
 }
 
-Exit run_verb(const AdoptArguments& arguments) {
+Result<void> run_verb(const AdoptArguments& arguments) {
     std::error_code error;
-    auto etcd = agent::OwnersEtcd::of({arguments.unit, arguments.command, whole_environment(),
-                                       std::filesystem::current_path(error), arguments.access});
-    if (!etcd) return fail(Exit::usage, etcd.error());
+    auto etcd = QUORATE_TRY(
+        as_input(agent::OwnersEtcd::of({arguments.unit, arguments.command, whole_environment(),
+                                        std::filesystem::current_path(error), arguments.access})));
     // With this exit code, systemd does not start the unit again.
     if (arguments.describes) {
-        const auto described = describe_start(*etcd);
-        if (!described) return fail(Exit::usage, described.error());
-        return fail(Exit::usage, "has only read its options; quorate adopt add goes on from here");
+        QUORATE_TRY(as_input(describe_start(etcd)));
+        return bad_input("has only read its options; quorate adopt add goes on from here");
     }
-    if (auto usable = etcd->check_options(); !usable) return fail(Exit::usage, usable.error());
+    QUORATE_TRY(as_input(etcd.check_options()));
     ServerArguments server;
     server.dir = arguments.dir;
     server.options.config_dir = service_config_dir;
     server.options.etcd = arguments.command.front();
-    server.adopted = std::move(*etcd);
+    server.adopted = std::move(etcd);
     server.own_words = {"quorate",      "adopt", "run",        "--unit",
                         arguments.unit, "--dir", arguments.dir};
     std::ranges::move(access_words(arguments.access), std::back_inserter(server.own_words));

@@ -113,13 +113,12 @@ Result<void> turn_authentication_off(Remote& target) {
     return session.users.disable_authentication();
 }
 
-Exit switch_authentication(const TargetArguments& arguments, Result<void> (*turn)(Remote&),
-                           const char* afterwards) {
-    const auto target = find_remote(arguments, Needs::agents);
-    if (!target) return target.error();
-    if (auto turned = turn(*target); !turned) return target->print_failure(turned.error());
+Result<void> switch_authentication(const TargetArguments& arguments, Result<void> (*turn)(Remote&),
+                                   const char* afterwards) {
+    const auto target = QUORATE_TRY(find_remote(arguments, Needs::agents));
+    QUORATE_TRY(from_cluster(turn(*target)));
     std::cout << afterwards << std::endl;
-    return Exit::ok;
+    return {};
 }
 
 }  // namespace

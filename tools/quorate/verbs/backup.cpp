@@ -32,7 +32,7 @@ struct BackupArguments {
 Result<void> check_against_config(const machine::Layout& layout,
                                   const machine::BackupChange& change) {
     agent::Choices choices;
-    if (auto read = agent::set_from_yaml(choices, layout.config()); !read) return read;
+    QUORATE_TRY(agent::set_from_yaml(choices, layout.config()));
     const machine::BackupChange file = machine::backup_change_of(choices);
     const auto differs = [](const auto& one, const auto& other) {
         return !one.empty() && !other.empty() && one != other;
@@ -54,11 +54,9 @@ Result<void> check_against_config(const machine::Layout& layout,
 }
 
 Result<void> check_backup_home(const machine::Layout& layout, const machine::BackupChange& change) {
-    if (auto machine = must_not_be_in_a_pod(layout, "set quorate.backup with helm upgrade");
-        !machine)
-        return machine;
-    if (auto home = must_be_home(layout); !home) return home;
-    if (auto owned = must_own(layout); !owned) return owned;
+    QUORATE_TRY(must_not_be_in_a_pod(layout, "set quorate.backup with helm upgrade"));
+    QUORATE_TRY(must_be_home(layout));
+    QUORATE_TRY(must_own(layout));
     if (is_server(layout)) QUORATE_TRY(must_run(layout));
     return check_against_config(layout, change);
 }
@@ -120,24 +118,21 @@ std::string advice_on_folder(const machine::Layout& layout, const std::string& s
            as_word((std::filesystem::path(folder) / "quorate").string());
 }
 
-Exit change_backup(const BackupArguments& arguments, const machine::BackupChange& change) {
+Result<void> change_backup(const BackupArguments& arguments, const machine::BackupChange& change) {
     const machine::Layout layout = home_at(arguments.dir);
-    if (auto fine = check_backup_home(layout, change); !fine)
-        return fail(Exit::usage, fine.error());
+    QUORATE_TRY(as_input(check_backup_home(layout, change)));
     const auto plan = plan_backup(layout, change, warn);
     if (!plan)
-        return fail(Exit::usage, text_of(naming_the_option(plan.error())) +
-                                     advice_on_folder(layout, change.store, plan.error()));
+        return bad_input(text_of(naming_the_option(plan.error())) +
+                         advice_on_folder(layout, change.store, plan.error()));
     if (plan->is_other_store && !arguments.begins_empty)
-        if (auto fine = check_not_empty_beside(layout, *plan); !fine)
-            return fail(Exit::usage, fine.error());
+        QUORATE_TRY(as_input(check_not_empty_beside(layout, *plan)));
     const std::string& store = plan->settings.store;
     const std::string folder = without_file_scheme(store);
     if (auto open = check_service_can_write(layout, folder); !open && plan->settings.enabled)
-        return fail(Exit::usage, open.error());
-    const auto saved = machine_remote(layout)->change_shared_files(
-        [&](const machine::Layout& files) { return save_backup(files, *plan); });
-    if (!saved) return fail(Exit::failed, saved.error());
+        return open;
+    QUORATE_TRY(machine_remote(layout)->change_shared_files(
+        [&](const machine::Layout& files) { return save_backup(files, *plan); }));
     if (is_server(layout) && plan->is_other_store && folder.starts_with('/'))
         warn(
             "the server that leads writes the backup, so every server must have the same disk at " +
@@ -154,7 +149,7 @@ Exit change_backup(const BackupArguments& arguments, const machine::BackupChange
                   << " stays; to go on with the same settings: quorate backup enable"
                   << in_dir(layout) << "\n";
     std::cout << std::flush;
-    return Exit::ok;
+    return {};
 }
 
 }  // namespace

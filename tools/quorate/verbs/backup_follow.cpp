@@ -49,7 +49,7 @@ void give_up(int) {
     constexpr std::string_view line =
         "quorate: the backup store does not answer; the latest changes were not saved to it\n";
     static_cast<void>(::write(STDERR_FILENO, line.data(), line.size()) != 0);
-    ::_exit(static_cast<int>(Exit::failed));
+    ::_exit(EXIT_FAILURE);
 }
 
 struct BackupFollowArguments {
@@ -59,7 +59,7 @@ struct BackupFollowArguments {
     backup::EtcdAccess access;
     std::vector<std::string> public_keys;
     std::string schedule = "24h";
-    std::string prove_every = "5m";
+    Duration prove_every = "5m";
     std::string metrics;
     std::string report;
     std::string keep;
@@ -83,12 +83,10 @@ class MetricsPage {
     }
 
     Result<void> start(const std::string& address) {
-        auto server =
+        server_ = QUORATE_TRY(
             http::Server::start(loop_, address, {.answer = [this](const http::Call& call) {
                                     return call.path == "/metrics" ? page() : http::Page{404, ""};
-                                }});
-        if (!server) return tl::unexpected(server.error());
-        server_ = std::move(*server);
+                                }}));
         thread_ = std::thread([this] { loop_.run(); });
         return {};
     }
@@ -103,7 +101,7 @@ class MetricsPage {
 };
 
 Result<machine::FileLock> lock_spool(const std::filesystem::path& directory) {
-    if (auto made = make_directory(directory); !made) return tl::unexpected(made.error());
+    QUORATE_TRY(make_directory(directory));
     Result<machine::FileLock> lock = unavailable("is not locked yet", directory);
     // After a change of the leader the program before this one still writes its last changes.
     Polling(seconds(last_write_seconds + 1), seconds(1)).until([&] {
@@ -128,12 +126,11 @@ Result<ServingMember> member_without_loss(const BackupFollowArguments& arguments
     auto member = backup::member_at(arguments.endpoint, arguments.access, scratch);
     if (!member || !member->port) return member;
     const auto losses = loss_of_v2_keys(etcd::count_v2_keys(*member->port, seconds(30)));
-    if (auto agreed = check_consent(losses, arguments.give_up, arguments.endpoint); !agreed)
-        return tl::unexpected(agreed.error());
+    QUORATE_TRY(check_consent(losses, arguments.give_up, arguments.endpoint));
     return member;
 }
 
-Exit follow(const BackupFollowArguments& arguments) {
+Result<void> follow(const BackupFollowArguments& arguments) {
     const bool encrypts = std::ranges::any_of(arguments.public_keys,
                                               [](const std::string& key) { return key != "none"; });
     metrics::BackupMetrics metrics;
@@ -147,7 +144,7 @@ Exit follow(const BackupFollowArguments& arguments) {
         metrics);
     const auto refuse = [&](const std::string& cause) {
         report.refuse(cause);
-        return fail(Exit::usage, cause);
+        return bad_input(cause);
     };
     const auto schedule = backup::parse_schedule(arguments.schedule);
     if (!schedule) return refuse("--schedule: " + text_of(schedule.error()));
@@ -155,8 +152,6 @@ Exit follow(const BackupFollowArguments& arguments) {
     if (!drills) return refuse(text_of(drills.error()));
     if (*drills && encrypts)
         return refuse("--drill excludes --encrypt-to: a drill would need the private key");
-    const auto prove_every = duration_of("--prove-every", arguments.prove_every);
-    if (!prove_every) return Exit::usage;
     const auto keep = backup::retention_of(arguments.keep);
     if (!keep) return refuse(text_of(keep.error()));
     // If an earlier run had it, its disk or the like is only away now.
@@ -166,8 +161,7 @@ Exit follow(const BackupFollowArguments& arguments) {
         return refuse(text_of(opened.error()));
     report.refuse("");
 
-    if (has_cluster)
-        if (auto runs = target->check_running(); !runs) return not_running(runs.error());
+    if (has_cluster) QUORATE_TRY(target->check_running());
     const fs::path workplace = workplace_of_backup(arguments, *target);
     if (!present(workplace))
         if (auto made = make_directory(workplace); !made) return refuse(text_of(made.error()));
@@ -197,9 +191,9 @@ Exit follow(const BackupFollowArguments& arguments) {
     if (!arguments.endpoint.empty())
         if (const auto member = find_member(); !member && lacks_consent(member.error())) {
             report.refuse(text_of(member.error()));
-            return fail(Exit::refused, member.error());
+            return tl::unexpected(member.error());
         }
-    const BackupRunSettings rules{.proof_period = *prove_every,
+    const BackupRunSettings rules{.proof_period = arguments.prove_every,
                                   .can_continue = !encrypts || arguments.snapshots_only,
                                   .drills = drills->has_value(),
                                   .snapshots_only = arguments.snapshots_only};
@@ -208,7 +202,7 @@ Exit follow(const BackupFollowArguments& arguments) {
         {arguments.store, find_member, arguments.public_keys, *schedule, *keep, workplace, rules},
         spool, drill, report, stopping)
         .back_up();
-    return Exit::ok;
+    return {};
 }
 
 }  // namespace

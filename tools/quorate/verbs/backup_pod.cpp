@@ -30,11 +30,9 @@ Result<void> check_claim(const std::filesystem::path& config, const machine::Lay
     const ClusterStatus status = PodRemote(layout).status().value_or(ClusterStatus());
     if (!status.lineage) return unavailable("no agent answers the backup's pod", "port 2381");
     if (status.epoch > Epoch{1}) return {};  // it was restored or rebuilt
-    const auto opened = store::open_store(settings.store);
-    if (!opened) return tl::unexpected(opened.error());
-    const auto listed = backup::list_snapshots(**opened);
-    if (!listed) return tl::unexpected(listed.error());
-    for (const backup::Manifest& one : listed->snapshots)
+    const auto opened = QUORATE_TRY(store::open_store(settings.store));
+    const auto listed = QUORATE_TRY(backup::list_snapshots(*opened));
+    for (const backup::Manifest& one : listed.snapshots)
         if (one.origin.lineage == status.lineage) return {};
     const std::string& home = status.home;
     const std::size_t slash = home.find('/');
@@ -45,15 +43,12 @@ Result<void> check_claim(const std::filesystem::path& config, const machine::Lay
                             "--reuse-values --set quorate.beginFrom.empty=true");
 }
 
-Exit run_backup_pod(const std::filesystem::path& config) {
+Result<void> run_backup_pod(const std::filesystem::path& config) {
     // The verbs in this pod find their cluster as those in an agent's pod do.
     const machine::Layout layout(kube::pod_run_dir);
-    if (auto made = make_directory(layout.cluster()); !made)
-        return fail(Exit::failed, made.error());
-    if (auto noted = replace_file(layout.pod(), "backup\n"); !noted)
-        return fail(Exit::failed, noted.error());
-    const auto lock = machine::FileLock::attempt(layout.up_lock());
-    if (!lock) return fail(Exit::failed, lock.error());
+    QUORATE_TRY(make_directory(layout.cluster()));
+    QUORATE_TRY(replace_file(layout.pod(), "backup\n"));
+    const auto lock = QUORATE_TRY(machine::FileLock::attempt(layout.up_lock()));
 
     agent::BackupSpec spec = pod::backup_of_any_pod(config);
     spec.is_backup_pod = true;
@@ -74,7 +69,7 @@ Exit run_backup_pod(const std::filesystem::path& config) {
         }});
     if (!server) {
         tasks.stop();
-        return fail(Exit::failed, server.error());
+        return tl::unexpected(server.error());
     }
     Signals signals(loop, {SIGTERM, SIGINT});
     signals.listen([&](int) { backup.leave([&] { loop.stop(); }); });
@@ -87,15 +82,14 @@ Exit run_backup_pod(const std::filesystem::path& config) {
     refresh();
     loop.run();
     tasks.stop();
-    return Exit::ok;
+    return {};
 }
 
-Exit serve_backup_store(const std::string& url) {
-    const auto opened = store::open_store(url);
-    if (!opened) return fail(Exit::usage, opened.error());
+Result<void> serve_backup_store(const std::string& url) {
+    const auto opened = QUORATE_TRY(as_input(store::open_store(url)));
     std::ostream out(unfiltered(std::cout));
-    store::serve_store(**opened, std::cin, out);
-    return Exit::ok;
+    store::serve_store(*opened, std::cin, out);
+    return {};
 }
 
 }  // namespace
@@ -109,10 +103,9 @@ void add_backup_pod_verbs(const Verb& backup) {
     const Verb run =
         backup.add_verb("run", "runs the backup in a pod of its own; used by the chart");
     run.add_option("--config", arguments->config, "directory of the chart's ConfigMap").required();
-    run.runs([arguments] {
-        const auto body = [&] { return run_backup_pod(arguments->config); };
-        if (::getpid() != 1) return body();
-        return static_cast<Exit>(process::as_init([&] { return static_cast<int>(body()); }));
+    run.runs_with_status([arguments] {
+        const auto body = [&] { return conclude(run_backup_pod(arguments->config)); };
+        return ::getpid() == 1 ? process::as_init(body) : body();
     });
     const Verb serve = backup.add_verb(
         "serve", "lets another process read a store on stdin and stdout; used by kubectl quorate");

@@ -15,7 +15,7 @@ using Json = nlohmann::json;
 struct CertificatesArguments : TargetArguments {
     using TargetArguments::TargetArguments;
 
-    std::string step_timeout = "5m";
+    Duration step_timeout = "5m";
     bool replaces_ca = false;
     bool finish = false;
 };
@@ -43,9 +43,9 @@ CertificateRows rows_of_folder(const CertificateFolder& folder) {
     return rows;
 }
 
-Exit print_certificates(const Remote& target, const CertificateFolder& folder,
-                        const OutputFormat& format) {
-    if (printed(format, json_of_folder(folder))) return Exit::ok;
+Result<void> print_certificates(const Remote& target, const CertificateFolder& folder,
+                                const OutputFormat& format) {
+    if (printed(format, json_of_folder(folder))) return {};
     std::cout << render_table(rows_of_folder(folder));
     if (folder.ca_stage == "settled")
         std::cout << "to give a program a certificate of its own, run: "
@@ -58,11 +58,11 @@ Exit print_certificates(const Remote& target, const CertificateFolder& folder,
                   << "once all clients have restarted with the new files, run: "
                   << target.command("certificates rotate", " --ca --finish");
     std::cout << std::endl;
-    return Exit::ok;
+    return {};
 }
 
-Exit print_certificates(const Remote&, const std::vector<Reply<CertificateFolder>>& replies,
-                        const OutputFormat& format) {
+Result<void> print_certificates(const Remote&, const std::vector<Reply<CertificateFolder>>& replies,
+                                const OutputFormat& format) {
     Json all = Json::array();
     CertificateRows rows = rows_of_folder({});
     rows.front().insert(rows.front().begin(), "POD");
@@ -81,35 +81,29 @@ Exit print_certificates(const Remote&, const std::vector<Reply<CertificateFolder
         }
     }
     if (!printed(format, all)) std::cout << render_table(rows) << silent << std::flush;
-    return any_answered(replies) || replies.empty() ? Exit::ok : Exit::unreachable;
+    if (any_answered(replies) || replies.empty()) return {};
+    return already_printed(FailureCause::unreachable);
 }
 
-Exit list_certificates(const CertificatesArguments& arguments) {
-    const auto target = find_remote(arguments, Needs::files);
-    if (!target) return target.error();
-    const auto listing = target->certificates()->list();
-    if (!listing) return target->print_file_failure(listing.error());
+Result<void> list_certificates(const CertificatesArguments& arguments) {
+    const auto target = QUORATE_TRY(find_remote(arguments, Needs::files));
+    const auto listing = QUORATE_TRY(target->certificates()->list());
     return std::visit(
         [&](const auto& found) { return print_certificates(*target, found, arguments.format); },
-        *listing);
+        listing);
 }
 
-Exit rotate(const CertificatesArguments& arguments) {
-    const auto timeout = duration_of("--timeout", arguments.step_timeout);
-    if (!timeout) return Exit::usage;
-    const auto target = find_remote(arguments, Needs::files);
-    if (!target) return target.error();
+Result<void> rotate(const CertificatesArguments& arguments) {
+    const auto target = QUORATE_TRY(find_remote(arguments, Needs::files));
     if (arguments.replaces_ca) {
-        const auto store = target->ca_store("certificates rotate --ca");
-        if (!store) return fail(Exit::usage, store.error());
+        const auto store = QUORATE_TRY(as_input(target->ca_store("certificates rotate --ca")));
         const auto step = arguments.finish ? pki::CaRollout::finish : pki::CaRollout::begin;
-        return rotate_ca(*target, **store, step, *timeout);
+        return rotate_ca(*target, *store, step, arguments.step_timeout);
     }
-    if (auto owned = target->check_owner(); !owned) return fail(Exit::usage, owned.error());
-    const auto renewed = target->certificates()->renew();
-    if (!renewed) return target->print_file_failure(renewed.error());
-    std::cout << *renewed << std::flush;
-    return Exit::ok;
+    QUORATE_TRY(target->check_owner());
+    const auto renewed = QUORATE_TRY(target->certificates()->renew());
+    std::cout << renewed << std::flush;
+    return {};
 }
 
 }  // namespace

@@ -144,37 +144,31 @@ Result<std::string> add_user_of_client(const etcd::UserAdmin& users,
            ".";
 }
 
-Exit add_named_client(const ClientArguments& arguments) {
-    if (auto valid = check_client_arguments(arguments); !valid)
-        return fail(Exit::usage, valid.error());
+Result<void> add_named_client(const ClientArguments& arguments) {
+    QUORATE_TRY(as_input(check_client_arguments(arguments)));
     std::optional<std::string> password;
     if (!arguments.password_file.empty()) {
-        const auto read = read_password(arguments.password_file);
-        if (!read) return fail(Exit::usage, read.error());
-        password = *read;
+        password = QUORATE_TRY(as_input(read_password(arguments.password_file)));
     }
-    const auto target = find_remote(arguments, Needs::agents);
-    if (!target) return target.error();
-    const auto session = open_client_session(*target, "client add");
-    if (!session) return target->print_failure(session.error());
-    if (auto fits = check_rights(*session, arguments); !fits)
-        return target->print_failure(fits.error());
+    const auto target = QUORATE_TRY(find_remote(arguments, Needs::agents));
+    const auto session = QUORATE_TRY(from_cluster(open_client_session(*target, "client add")));
+    QUORATE_TRY(from_cluster(check_rights(session, arguments)));
     const ClientProgram& program = program_of(arguments);
     pki::NamedClient client{arguments.name, program.uses_gateway};
     if (std::error_code error; !arguments.directory.empty())
         client.directory = (std::filesystem::absolute(arguments.directory, error) / "")
                                .lexically_normal()
                                .parent_path();
-    const auto access = session->clients->add(client, arguments.group);
-    if (!access) return fail(Exit::refused, access.error());
-    const auto user = add_user_of_client(session->users, arguments, password);
-    if (!user) return target->print_failure(user.error());
+    const auto access = QUORATE_TRY(
+        with_cause(FailureCause::refusal, session.clients->add(client, arguments.group)));
+    const auto user =
+        QUORATE_TRY(from_cluster(add_user_of_client(session.users, arguments, password)));
     std::cout << "# The agents renew the certificate of client " << arguments.name << ".\n# "
-              << *user << "\n";
-    for (const std::string& note : access->notes)
+              << user << "\n";
+    for (const std::string& note : access.notes)
         std::cout << "# " << note << "\n";
-    std::cout << program.settings(arguments.name, *access) << std::flush;
-    return Exit::ok;
+    std::cout << program.settings(arguments.name, access) << std::flush;
+    return {};
 }
 
 using RightsByClient = std::map<std::string, ClientRights>;
@@ -200,18 +194,15 @@ nlohmann::json rights_json(const ClientRights& rights) {
         {"user", rights.has_user}, {"roles", rights.other_roles}, {"prefixes", rights.prefixes}};
 }
 
-Exit list_named_clients(const ClientArguments& arguments) {
-    const auto target = find_remote(arguments, Needs::files);
-    if (!target) return target.error();
-    const auto clients = target->clients("client list");
-    if (!clients) return target->print_failure(clients.error());
-    const auto rows = (*clients)->list();
-    if (!rows) return target->print_file_failure(rows.error());
-    const auto known = read_rights(*target, *rows);
+Result<void> list_named_clients(const ClientArguments& arguments) {
+    const auto target = QUORATE_TRY(find_remote(arguments, Needs::files));
+    const auto clients = QUORATE_TRY(from_cluster(target->clients("client list")));
+    const auto rows = QUORATE_TRY(clients->list());
+    const auto known = read_rights(*target, rows);
     RightsByClient rights = known.value_or(RightsByClient{});
     nlohmann::json all = nlohmann::json::array();
     std::vector<std::vector<std::string>> table = {{"CLIENT", "LOGIN", "RIGHTS", "CERTIFICATE"}};
-    for (const auto& [client, kept_in] : *rows) {
+    for (const auto& [client, kept_in] : rows) {
         const char* login = client.uses_gateway ? "password" : "certificate";
         const auto own = rights.extract(client.name);
         all.push_back({{"name", client.name},
@@ -232,12 +223,12 @@ Exit list_named_clients(const ClientArguments& arguments) {
     }
     if (!printed(arguments.format, all)) std::cout << render_table(table) << std::flush;
     if (!known) warn("the rights are unknown: " + text_of(known.error()));
-    if (is_on_server) return Exit::ok;
+    if (is_on_server) return {};
     for (const auto& [user, left] : rights)
         warn(user + " has an etcd user, but no certificate of this cluster; to issue one, run " +
              target->command("client add " + user) + "; to delete the user, run " +
              target->command("client remove " + user));
-    return Exit::ok;
+    return {};
 }
 
 // The client stays listed until its user is gone, so a command that was killed can be repeated.
@@ -253,21 +244,18 @@ Result<std::string> remove_with_user(const ClientSession& session, const std::st
     return session.clients->remove(*row);
 }
 
-Exit remove_named_client(const ClientArguments& arguments) {
-    const auto target = find_remote(arguments, Needs::agents);
-    if (!target) return target.error();
-    const auto session = open_client_session(*target, "client remove");
-    if (!session) return target->print_failure(session.error());
-    const auto left = remove_with_user(*session, arguments.name);
-    if (!left) return target->print_failure(left.error());
-    std::cout << "client " << arguments.name << " has no etcd user any more; " << *left << "\n";
-    if (!authentication_is_known_on(*session))
+Result<void> remove_named_client(const ClientArguments& arguments) {
+    const auto target = QUORATE_TRY(find_remote(arguments, Needs::agents));
+    const auto session = QUORATE_TRY(from_cluster(open_client_session(*target, "client remove")));
+    const auto left = QUORATE_TRY(from_cluster(remove_with_user(session, arguments.name)));
+    std::cout << "client " << arguments.name << " has no etcd user any more; " << left << "\n";
+    if (!authentication_is_known_on(session))
         std::cout << "while authentication is off, its certificate works until it expires or the "
                      "CA is replaced\n";
     std::cout << "if its key has leaked, replace the CA: a new client of this name, or a restore, "
                  "would let that key in again"
               << std::endl;
-    return Exit::ok;
+    return {};
 }
 
 }  // namespace

@@ -22,38 +22,35 @@ struct ControlPlaneArguments {
 };
 
 // Ends with the same status or signal as the control plane, and the agent logs it.
-Exit request_control_plane(const std::string& dir) {
+Result<int> request_control_plane(const std::string& dir) {
     process::RequestSpec spec;
     spec.dir = dir;
     for (const char* name : {"QUORATE_ETCD_CA", "QUORATE_ETCD_CERT", "QUORATE_ETCD_KEY"}) {
         const char* file = std::getenv(name);
         if (file == nullptr)
-            return fail(
-                Exit::usage,
-                std::string(name) + ": is not set; quorate run starts this program and sets it");
+            return bad_input(std::string(name) +
+                             ": is not set; quorate run starts this program and sets it");
         spec.files.emplace_back(file);
     }
-    const auto ended = process::request(spec);
-    if (!ended) return fail(Exit::failed, ended.error());
-    if (ended->signal == 0) return static_cast<Exit>(ended->status);
-    ::signal(ended->signal, SIG_DFL);
-    ::raise(ended->signal);
-    return Exit::failed;
+    const auto ended = QUORATE_TRY(process::request(spec));
+    if (ended.signal == 0) return ended.status;
+    ::signal(ended.signal, SIG_DFL);
+    ::raise(ended.signal);
+    return already_printed(FailureCause::other);
 }
 
-Exit serve_control_plane(const ControlPlaneArguments& arguments) {
-    const auto program = pod::program_in_image(arguments.command.front());
-    if (!program) return fail(Exit::usage, program.error());
+Result<int> serve_control_plane(const ControlPlaneArguments& arguments) {
+    const auto program = QUORATE_TRY(as_input(pod::program_in_image(arguments.command.front())));
     process::ServeSpec spec;
     spec.dir = arguments.dir;
-    spec.program = *program;
+    spec.program = program;
     spec.arguments.assign(arguments.command.begin() + 1, arguments.command.end());
     spec.environment = whole_environment();
     const auto work = [&spec] {
         process::serve(spec);
-        return static_cast<int>(Exit::ok);
+        return 0;
     };
-    return static_cast<Exit>(::getpid() == 1 ? process::as_init(work) : work());
+    return ::getpid() == 1 ? process::as_init(work) : work();
 }
 
 }  // namespace
@@ -65,11 +62,11 @@ void add_control_plane(const Verb& program) {
     const Verb request =
         verb.add_verb("request", "asks the other container to run the control plane");
     request.add_option("dir", arguments->dir, "directory shared by both containers").required();
-    request.runs([arguments] { return request_control_plane(arguments->dir); });
+    request.runs_with_status([arguments] { return request_control_plane(arguments->dir); });
     const Verb serve = verb.add_verb("serve", "runs COMMAND whenever the agent asks for it");
     serve.add_option("dir", arguments->dir, "directory shared by both containers").required();
     serve.add_option("command", arguments->command, "control plane command, after --").required();
-    serve.runs([arguments] { return serve_control_plane(*arguments); });
+    serve.runs_with_status([arguments] { return serve_control_plane(*arguments); });
 }
 
 }  // namespace quorate::cli

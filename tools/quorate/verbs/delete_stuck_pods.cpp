@@ -8,17 +8,14 @@
 namespace quorate::cli {
 namespace {
 
-Exit delete_stuck_pods(const kube::Names& names) {
-    auto access = kube::in_cluster();
-    if (!access) return fail(Exit::usage, access.error());
-    const auto client = kube::Client::create(std::move(*access));
-    if (!client) return fail(Exit::usage, client.error());
-    const auto deleted = kube::delete_stuck_pods(**client, names);
-    if (!deleted) return fail(Exit::failed, deleted.error());
-    for (const std::string& pod : *deleted)
+Result<void> delete_stuck_pods(const kube::Names& names) {
+    auto access = QUORATE_TRY(as_input(kube::in_cluster()));
+    const auto client = QUORATE_TRY(as_input(kube::Client::create(std::move(access))));
+    const auto deleted = QUORATE_TRY(kube::delete_stuck_pods(*client, names));
+    for (const std::string& pod : deleted)
         std::cout << "deleted " << pod << ": it was not ready, and had a former template\n";
-    if (deleted->empty()) std::cout << "no pod holds up the rollout\n";
-    return Exit::ok;
+    if (deleted.empty()) std::cout << "no pod holds up the rollout\n";
+    return {};
 }
 
 }  // namespace

@@ -45,32 +45,31 @@ bool gone_in_time(const machine::Layout& layout, pid_t pid, Span patience) {
     return Polling(patience, milliseconds(50)).until([&] { return running_up(layout) != pid; });
 }
 
-Exit down(const std::string& dir) {
+Result<void> down(const std::string& dir) {
     const machine::Layout layout = home_at(dir);
-    if (auto machine = must_not_be_in_a_pod(layout, "use kubectl scale statefulset --replicas 0");
-        !machine)
-        return fail(Exit::usage, machine.error());
-    if (auto home = must_be_home(layout); !home) return fail(Exit::usage, home.error());
+    QUORATE_TRY(must_not_be_in_a_pod(layout, "use kubectl scale statefulset --replicas 0"));
+    QUORATE_TRY(must_be_home(layout));
     const auto pid = running_up(layout);
     if (pid) {
         if (*pid <= 1 || ::kill(*pid, SIGTERM) != 0)
-            return fail(Exit::failed, layout.up_lock().string() +
-                                          ": quorate up cannot be stopped; does it belong to "
-                                          "another user?");
+            return failure_of(FailureCause::other,
+                              layout.up_lock().string() +
+                                  ": quorate up cannot be stopped; does it belong to "
+                                  "another user?");
         if (!gone_in_time(layout, *pid, usual_stop_time)) print_what_remains(layout);
         if (!gone_in_time(layout, *pid, patience_of(layout)))
-            return fail(Exit::timed_out, "quorate up (pid " + std::to_string(*pid) +
-                                             ") has not exited; see " + layout.up_log().string());
+            return failure_of(FailureCause::timed_out, "quorate up (pid " + std::to_string(*pid) +
+                                                           ") has not exited; see " +
+                                                           layout.up_log().string());
     }
     // Agents and etcds may still run because their `up` was killed.
-    const auto etcd_ran = end_leftovers(layout);
-    if (!etcd_ran) return fail(Exit::failed, etcd_ran.error());
-    std::cout << (pid || *etcd_ran ? "stopped" : "nothing was running") << "; all data is kept in "
+    const auto etcd_ran = QUORATE_TRY(end_leftovers(layout));
+    std::cout << (pid || etcd_ran ? "stopped" : "nothing was running") << "; all data is kept in "
               << layout.root().string() << std::endl;
     if (is_installed(layout))
         std::cout << "this server starts again at the next boot, or with " << start_command(layout)
                   << std::endl;
-    return Exit::ok;
+    return {};
 }
 
 }  // namespace

@@ -23,7 +23,7 @@ struct ExplainArguments : TargetArguments {
 
     std::string journal;
     DecisionQuery query;
-    std::string period;  // as --since has it
+    Duration period;  // of --since
     std::optional<Instant> since;
 };
 
@@ -67,7 +67,7 @@ bool print_decisions(ReplicaDecisions all, const ExplainArguments& arguments,
         for (const auto& [replica, decision] : all)
             std::cout << render_whole(decision, replica, output_columns());
     if (all.empty() && arguments.since)
-        std::cout << "no such decisions in the last " << arguments.period << "\n";
+        std::cout << "no such decisions in the last " << arguments.period.text << "\n";
     if (are_main)
         std::cout << (is_brief ? "\nTimes are UTC. For the reasons and the rules, add --verbose.\n"
                                : "\nThese are only the last main decisions; add --last 100 for the "
@@ -77,37 +77,32 @@ bool print_decisions(ReplicaDecisions all, const ExplainArguments& arguments,
     return true;
 }
 
-Exit explain_journal(const ExplainArguments& arguments) {
-    const auto decisions = read_decisions(arguments.journal, Ordinal{}, arguments.query);
-    if (!decisions) return fail(Exit::journal, decisions.error());
-    print_decisions(*decisions, arguments, [&](Accounts& accounts) {
+Result<void> explain_journal(const ExplainArguments& arguments) {
+    const auto decisions = QUORATE_TRY(with_cause(
+        FailureCause::journal, read_decisions(arguments.journal, Ordinal{}, arguments.query)));
+    print_decisions(decisions, arguments, [&](Accounts& accounts) {
         accounts.name = arguments.journal;
         accounts.read(arguments.journal);
     });
-    return Exit::ok;
+    return {};
 }
 
-Exit explain(ExplainArguments arguments) {
-    if (!arguments.period.empty()) {
-        const auto span = duration_of("--since", arguments.period);
-        if (!span) return Exit::usage;
-        arguments.since = clock::wall() - *span;
-    }
+Result<void> explain(ExplainArguments arguments) {
+    if (arguments.period.is_given()) arguments.since = clock::wall() - arguments.period;
     if (!arguments.journal.empty()) return explain_journal(arguments);
-    const auto target = find_remote(arguments, Needs::files);
-    if (!target) return target.error();
+    const auto target = QUORATE_TRY(find_remote(arguments, Needs::files));
     const DecisionQuery& query = arguments.query;
     const std::vector<Replica> replicas = chosen_replicas(*target, arguments);
     if (query.event && replicas.size() != 1)
-        return fail(
-            Exit::usage,
+        return bad_input(
             "--event: every replica numbers its own events; select a replica with --replica");
     const auto logs = target->logs();
-    const auto replies = logs->decisions(replicas, query);
-    if (!replies) return fail(query.event ? Exit::usage : Exit::journal, replies.error());
+    const auto replies =
+        QUORATE_TRY(with_cause(query.event ? FailureCause::input : FailureCause::journal,
+                               logs->decisions(replicas, query)));
     ReplicaDecisions all;
     std::vector<Replica> answered;
-    for (const auto& [replica, answer] : *replies) {
+    for (const auto& [replica, answer] : replies) {
         if (!answer) continue;
         all.insert(all.end(), answer->begin(), answer->end());
         answered.push_back(replica);
@@ -115,10 +110,11 @@ Exit explain(ExplainArguments arguments) {
     const auto fetch = [&](Accounts& accounts) { accounts.fetch(*target, answered); };
     if (print_decisions(std::move(all), arguments, fetch) && !query.event)
         std::cout << logs->causes_outside() << std::flush;
-    for (const auto& [replica, answer] : *replies)
+    for (const auto& [replica, answer] : replies)
         if (!answer)
             warn("the journal of " + replica.name + " could not be read: " + answer.error().what);
-    return any_answered(*replies) || replies->empty() ? Exit::ok : Exit::unreachable;
+    if (any_answered(replies) || replies.empty()) return {};
+    return already_printed(FailureCause::unreachable);
 }
 
 Verb add_explain_verb(const Verb& program, const std::shared_ptr<ExplainArguments>& arguments) {

@@ -30,42 +30,39 @@ std::string extent_of(const journal::Source& source) {
            std::to_string(source.last().value);
 }
 
-Exit list_records(const JournalArguments& arguments) {
-    const auto source = open_source(arguments.path);
-    if (!source) return fail(Exit::journal, source.error());
-    const Ordinal replica = replica_of(**source).value_or(Ordinal{});
-    const EventSeq from = std::max(EventSeq{arguments.from}, (*source)->first());
-    auto read = for_each_record(**source, from, [&](const api::Explained& record) {
+Result<void> list_records(const JournalArguments& arguments) {
+    const auto source = QUORATE_TRY(open_source(arguments.path));
+    const Ordinal replica = replica_of(*source).value_or(Ordinal{});
+    const EventSeq from = std::max(EventSeq{arguments.from}, source->first());
+    auto read = for_each_record(*source, from, [&](const api::Explained& record) {
         std::cout << render_line(record, replica) << "\n";
     });
     std::cout << std::flush;
-    return read ? Exit::ok : fail(Exit::journal, read.error());
+    return with_cause(FailureCause::journal, read);
 }
 
-Exit export_to(const JournalArguments& arguments) {
-    const auto source = open_source(arguments.path);
-    if (!source) return fail(Exit::journal, source.error());
+Result<void> export_to(const JournalArguments& arguments) {
+    const auto source = QUORATE_TRY(open_source(arguments.path));
     if (arguments.file == "-") {
         std::ostream file(unfiltered(std::cout));
-        auto done = journal::export_to_stream(**source, file, EventSeq{arguments.from});
+        auto done = journal::export_to_stream(*source, file, EventSeq{arguments.from});
         file.flush();
-        return done ? Exit::ok : fail(Exit::journal, done.error());
+        return with_cause(FailureCause::journal, done);
     }
-    if (auto done = journal::export_to_file(**source, arguments.file, EventSeq{arguments.from});
-        !done)
-        return fail(Exit::journal, done.error());
-    std::cout << extent_of(**source) << "\nexported to " << arguments.file << std::endl;
-    return Exit::ok;
+    QUORATE_TRY(
+        with_cause(FailureCause::journal,
+                   journal::export_to_file(*source, arguments.file, EventSeq{arguments.from})));
+    std::cout << extent_of(*source) << "\nexported to " << arguments.file << std::endl;
+    return {};
 }
 
 // Checks checksums, order and chain. `quorate replay` also checks the decisions.
-Exit verify_records(const JournalArguments& arguments) {
-    const auto source = open_source(arguments.path);
-    if (!source) return fail(Exit::journal, source.error());
-    if (auto read = for_each_record(**source, (*source)->first(), [](const auto&) {}); !read)
-        return fail(Exit::journal, read.error());
-    std::cout << extent_of(**source) << ", all intact" << std::endl;
-    return Exit::ok;
+Result<void> verify_records(const JournalArguments& arguments) {
+    const auto source = QUORATE_TRY(open_source(arguments.path));
+    QUORATE_TRY(with_cause(FailureCause::journal,
+                           for_each_record(*source, source->first(), [](const auto&) {})));
+    std::cout << extent_of(*source) << ", all intact" << std::endl;
+    return {};
 }
 
 // Returns a line that says what the file holds.
@@ -78,15 +75,14 @@ Result<std::string> download_journal(const Logs& logs, const Replica& replica,
            journal::number(source->last());
 }
 
-Exit download_journals(const DownloadArguments& arguments) {
+Result<void> download_journals(const DownloadArguments& arguments) {
     std::error_code error;
     if (!std::filesystem::is_directory(arguments.directory, error))
-        return fail(Exit::usage, arguments.directory + ": is not a directory; create it first");
-    const auto target = find_remote(arguments, Needs::files);
-    if (!target) return target.error();
+        return bad_input(arguments.directory + ": is not a directory; create it first");
+    const auto target = QUORATE_TRY(find_remote(arguments, Needs::files));
     const std::vector<Replica> replicas = chosen_replicas(*target, arguments);
     if (replicas.empty())
-        return fail(Exit::usage, "there are no pods; start them with " + target->command("resume"));
+        return bad_input("there are no pods; start them with " + target->command("resume"));
     std::size_t fetched = 0;
     for (const Replica& replica : replicas) {
         if (const auto line = download_journal(*target->logs(), replica, arguments.directory)) {
@@ -96,13 +92,14 @@ Exit download_journals(const DownloadArguments& arguments) {
             warn(text_of(line.error()));
         }
     }
-    if (fetched == 0) return fail(Exit::unreachable, "no journal was fetched");
-    return fetched == replicas.size() ? Exit::ok : Exit::failed;
+    if (fetched == 0) return failure_of(FailureCause::unreachable, "no journal was fetched");
+    if (fetched < replicas.size()) return already_printed(FailureCause::other);
+    return {};
 }
 
 Verb add_verb_of_path(const Verb& journal, const char* name, const char* help,
                       const std::shared_ptr<JournalArguments>& arguments,
-                      Exit (*act)(const JournalArguments&)) {
+                      Result<void> (*act)(const JournalArguments&)) {
     const Verb verb = journal.add_verb(name, help);
     verb.add_option("path", arguments->path, "a journal directory or an exported file").required();
     verb.runs([arguments, act] { return act(*arguments); });

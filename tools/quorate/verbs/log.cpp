@@ -16,16 +16,15 @@ struct LogArguments : TargetArguments {
     std::uint32_t last = 50;
 };
 
-Exit log(const LogArguments& arguments) {
-    const auto target = find_remote(arguments, Needs::files);
-    if (!target) return target.error();
+Result<void> log(const LogArguments& arguments) {
+    const auto target = QUORATE_TRY(find_remote(arguments, Needs::files));
     const std::vector<Replica> replicas = chosen_replicas(*target, arguments);
     if (replicas.size() != 1)
-        return fail(Exit::usage, "--replica: is required; each replica has its own log");
-    const auto text = target->logs()->etcd_log(replicas.front().ordinal, arguments.last);
-    if (!text) return target->print_file_failure(text.error());
-    std::cout << *text << std::flush;
-    return Exit::ok;
+        return bad_input("--replica: is required; each replica has its own log");
+    const auto text =
+        QUORATE_TRY(target->logs()->etcd_log(replicas.front().ordinal, arguments.last));
+    std::cout << text << std::flush;
+    return {};
 }
 
 }  // namespace

@@ -29,7 +29,7 @@ namespace {
 struct MigrateArguments {
     std::string dir = default_dir();
     std::string output = "text";
-    std::string timeout = "10m";
+    Duration timeout = "10m";
     std::string token;
     std::string then;
     migration::MigrationSource source;
@@ -47,39 +47,36 @@ class MigrationCommand {
   public:
     explicit MigrationCommand(const MigrateArguments& arguments) : arguments_(arguments) {}
 
-    Exit apply() {
-        if (auto owned = must_own(layout_); !owned) return fail(Exit::usage, owned.error());
-        if (auto runs = must_run(layout_); !runs) return not_running(runs.error());
-        const auto state = planned();
-        if (!state) return fail(Exit::usage, state.error());
-        if (state->token != arguments_.token)
-            return fail(Exit::refused,
-                        "the token does not match the latest plan; run quorate migrate plan");
+    Result<void> apply() {
+        QUORATE_TRY(must_own(layout_));
+        QUORATE_TRY(must_run(layout_));
+        const auto state = QUORATE_TRY(as_input(planned()));
+        if (state.token != arguments_.token)
+            return failure_of(FailureCause::refusal,
+                              "the token does not match the latest plan; run quorate migrate plan");
         if (!arguments_.then.empty()) {
-            auto lock = clients_.attend();
-            if (!lock) return fail(Exit::refused, lock.error());
-            attendance_.emplace(std::move(*lock));
+            auto lock = QUORATE_TRY(with_cause(FailureCause::refusal, clients_.attend()));
+            attendance_.emplace(std::move(lock));
         }
         const auto running = files_.read_request().value_or(std::nullopt);
         if (running && running->aborts)
-            return fail(Exit::refused,
-                        "this migration is being aborted; see quorate migrate "
-                        "status" +
-                            in_dir(layout_));
-        if (state->phase == MigrationPhase::done) return switch_when_done(*state);
+            return failure_of(FailureCause::refusal,
+                              "this migration is being aborted; see quorate migrate "
+                              "status" +
+                                  in_dir(layout_));
+        if (state.phase == MigrationPhase::done) return switch_when_done(state);
         // A request without --then would not wait for this command.
         const bool joins = running && arguments_.source.give_up.empty() &&
                            (!attendance_ || !running->then.empty());
-        const Exit ended = joins ? watch(running->id) : ask_and_watch(false);
+        QUORATE_TRY(joins ? watch(running->id) : ask_and_watch(false));
         // An earlier command has begun the switch, and was killed.
-        if (ended == Exit::ok && attendance_ && !has_switched_) return switch_when_done(*state);
-        return ended;
+        return attendance_ && !has_switched_ ? switch_when_done(state) : Result<void>();
     }
 
-    Exit abort() {
-        if (auto owned = must_own(layout_); !owned) return fail(Exit::usage, owned.error());
-        if (auto home = must_be_home(layout_); !home) return fail(Exit::usage, home.error());
-        if (const auto state = planned(); !state) return fail(Exit::usage, state.error());
+    Result<void> abort() {
+        QUORATE_TRY(must_own(layout_));
+        QUORATE_TRY(must_be_home(layout_));
+        QUORATE_TRY(as_input(planned()));
         return ask_and_watch(true);
     }
 
@@ -91,22 +88,18 @@ class MigrationCommand {
         return refused("has no migration plan; run quorate migrate plan", layout_.root());
     }
 
-    Exit ask_and_watch(bool aborts) {
-        const auto timeout = duration_of("--timeout", arguments_.timeout);
-        if (!timeout) return Exit::usage;
+    Result<void> ask_and_watch(bool aborts) {
         migration::MigrationRequest request{
-            new_operation_id(),        arguments_.token, aborts, arguments_.then,
-            arguments_.source.give_up, *timeout,         {},     {}};
+            new_operation_id(),        arguments_.token,   aborts, arguments_.then,
+            arguments_.source.give_up, arguments_.timeout, {},     {}};
         add_surroundings(request);
-        if (auto asked = files_.submit(request); !asked) return fail(Exit::failed, asked.error());
+        QUORATE_TRY(files_.submit(request));
         // The old store must get its writes back also if the new cluster does not start.
-        if (aborts && !running_up(layout_))
-            if (auto served = serve_migration_request(layout_); !served)
-                return fail(Exit::failed, served.error());
+        if (aborts && !running_up(layout_)) QUORATE_TRY(serve_migration_request(layout_));
         return watch(request.id);
     }
 
-    Exit watch(OperationId id) {
+    Result<void> watch(OperationId id) {
         const LastWords words("stopped watching; the cluster goes on: see quorate migrate status" +
                               in_dir(layout_));
         const migration::FolderChanges changes(files_.folder());
@@ -115,28 +108,28 @@ class MigrationCommand {
             // In this order, because the result is saved before the request is deleted.
             const bool is_served = running_up(layout_) || is_held(files_.lock());
             const auto request = files_.read_request();
-            const auto state = planned();
-            if (!state) return fail(Exit::failed, state.error());
-            if (!request) return fail(Exit::failed, request.error());
-            print_steps(*state, id);
-            if (state->result.request == id) {
-                const Exit ended = print_result(state->result);
-                return switched || ended != Exit::ok ? ended : fail_with_source_closed();
+            const auto state = QUORATE_TRY(planned());
+            if (!request) return tl::unexpected(request.error());
+            print_steps(state, id);
+            if (state.result.request == id) {
+                QUORATE_TRY(print_result(state.result));
+                return switched ? Result<void>() : fail_with_source_closed();
             }
             if (!*request)
-                return fail(Exit::failed, files_.state().string() +
-                                              ": the migration has stopped, and could not save "
-                                              "why; free up space on that disk, and try again");
+                return failure_of(FailureCause::other,
+                                  files_.state().string() +
+                                      ": the migration has stopped, and could not save "
+                                      "why; free up space on that disk, and try again");
             if ((*request)->id != id && !has_switched_)
-                return fail(Exit::cancelled, (*request)->aborts
-                                                 ? "the migration is being aborted"
-                                                 : "another `migrate apply` has taken over");
+                return failure_of(FailureCause::cancelled,
+                                  (*request)->aborts ? "the migration is being aborted"
+                                                     : "another `migrate apply` has taken over");
             if (!is_served)
-                return fail(Exit::unreachable,
-                            "the cluster is no longer running; the migration goes on after "
-                            "quorate up" +
-                                in_dir(layout_));
-            if (attendance_ && !has_switched_ && state->phase == MigrationPhase::switching &&
+                return failure_of(FailureCause::unreachable,
+                                  "the cluster is no longer running; the migration goes on after "
+                                  "quorate up" +
+                                      in_dir(layout_));
+            if (attendance_ && !has_switched_ && state.phase == MigrationPhase::switching &&
                 clients_.is_offered())
                 switched = take_offer();
         }
@@ -150,11 +143,12 @@ class MigrationCommand {
         return taken;
     }
 
-    static Exit fail_with_source_closed() {
-        return fail(Exit::failed,
-                    "--then has not succeeded, and the old store stays closed because clients may "
-                    "use the new cluster; switch the remaining clients now, or retry with a "
-                    "different --then");
+    static Result<void> fail_with_source_closed() {
+        return failure_of(
+            FailureCause::other,
+            "--then has not succeeded, and the old store stays closed because clients may "
+            "use the new cluster; switch the remaining clients now, or retry with a "
+            "different --then");
     }
 
     void print_steps(const migration::MigrationState& state, OperationId id) {
@@ -170,7 +164,7 @@ class MigrationCommand {
             }
     }
 
-    Exit print_result(const migration::MigrationResult& result) const {
+    Result<void> print_result(const migration::MigrationResult& result) const {
         if (result.exit == 0) {
             std::cout << result.message << std::endl;
             if (const auto state = migration_files(layout_).read_state().value_or(std::nullopt);
@@ -179,32 +173,34 @@ class MigrationCommand {
                           << "\nquorate up does not start at boot by itself; see "
                              "docs/migration.md#start-at-boot"
                           << std::endl;
-            return Exit::ok;
+            return {};
         }
-        const Exit exit = fail(static_cast<Exit>(result.exit), result.message);
+        const auto ended = printed_now(cause_of_exit_code(result.exit), result.message);
         if (const auto report = unfinished_migration(layout_); report && !report->runs)
             std::cerr << next_steps(*report);
-        return exit;
+        return ended;
     }
 
     // Only the control plane is left to start, unless the source has been put back into use.
-    Exit switch_when_done(const migration::MigrationState& state) {
+    Result<void> switch_when_done(const migration::MigrationState& state) {
         if (!attendance_) {
             if (!clients_.is_unfinished() || clients_.is_running())
-                return fail(Exit::refused, "this migration is already complete");
-            if (auto noted = clients_.finish_by_hand(); !noted)
-                return fail(Exit::failed, noted.error());
+                return failure_of(FailureCause::refusal, "this migration is already complete");
+            QUORATE_TRY(clients_.finish_by_hand());
             std::cout << "the migration is complete" << std::endl;
-            return Exit::ok;
+            return {};
         }
         if (source_is_reopened(layout_, state))
-            return fail(Exit::refused, state.source.place +
-                                           ": accepts writes again, so this cluster may be out of "
-                                           "date; migrate into an empty cluster");
-        if (auto offered = clients_.offer(); !offered) return fail(Exit::failed, offered.error());
+            return failure_of(FailureCause::refusal,
+                              state.source.place +
+                                  ": accepts writes again, so this cluster may be out of "
+                                  "date; migrate into an empty cluster");
+        QUORATE_TRY(clients_.offer());
         const auto taken = take_offer();
         if (!taken) return fail_with_source_closed();
-        return *taken ? Exit::ok : fail(Exit::failed, "--then could not be started; try again");
+        if (!*taken)
+            return failure_of(FailureCause::other, "--then could not be started; try again");
+        return {};
     }
 
     const MigrateArguments& arguments_;
@@ -217,26 +213,25 @@ class MigrationCommand {
     RuleId printed_rule_{};
 };
 
-Exit status(const MigrateArguments& arguments) {
+Result<void> status(const MigrateArguments& arguments) {
     const machine::Layout layout = home_at(arguments.dir);
     const migration::MigrationFiles files(local_remote(layout.root())->migration_folder());
-    const auto state = files.read_state();
-    if (!state) return fail(Exit::failed, state.error());
-    if (!*state) {
+    const auto state = QUORATE_TRY(files.read_state());
+    if (!state) {
         std::cout << "no migration was planned in " << layout.root().string()
                   << "; select another cluster with --dir" << std::endl;
-        return Exit::ok;
+        return {};
     }
-    const migration::MigrationState& now = **state;
+    const migration::MigrationState& now = *state;
     const auto unfinished = unfinished_migration(layout);
     if (arguments.output == "json") {
         const MigrationReport ended{now.source.place, now.phase, now.revision, false, "", "", ""};
         std::cout << json_lines(json_of(std::optional(unfinished.value_or(ended)))) << std::endl;
-        return Exit::ok;
+        return {};
     }
     if (unfinished) {
         std::cout << render(unfinished) << std::flush;
-        return Exit::ok;
+        return {};
     }
     std::cout << now.source.place << ": " << name_of_enumerator(now.phase);
     if (now.revision != Revision{}) std::cout << ", at revision " << now.revision.value;
@@ -248,18 +243,17 @@ Exit status(const MigrateArguments& arguments) {
     else if (now.result.exit != 0)
         std::cout << "; the last attempt failed: " << now.result.message;
     std::cout << std::endl;
-    return Exit::ok;
+    return {};
 }
 
 // An old store whose new cluster is gone.
-Exit reopen(const migration::MigrationSource& place) {
+Result<void> reopen(const migration::MigrationSource& place) {
     std::error_code error;
     const Scratch scratch(scratch_path(std::filesystem::temp_directory_path(error), "migration"));
-    auto source = open_source(place, scratch.path());
-    if (!source) return fail(Exit::usage, source.error());
-    if (auto reopened = (*source)->reopen(); !reopened) return fail(Exit::failed, reopened.error());
-    std::cout << (*source)->name() << " accepts writes as before" << std::endl;
-    return Exit::ok;
+    auto source = QUORATE_TRY(as_input(open_source(place, scratch.path())));
+    QUORATE_TRY(source->reopen());
+    std::cout << source->name() << " accepts writes as before" << std::endl;
+    return {};
 }
 
 }  // namespace
@@ -308,10 +302,7 @@ void add_migrate(const Verb& program) {
     });
 
     add("run", "carries out what apply or abort has asked for; used by quorate up")
-        .runs([arguments] {
-            const auto served = serve_migration_request(home_at(arguments->dir));
-            return served ? Exit::ok : fail(Exit::failed, served.error());
-        });
+        .runs([arguments] { return serve_migration_request(home_at(arguments->dir)); });
 
     add_migrate_back(verb);
     add_migrate_values(verb);

@@ -78,20 +78,18 @@ Result<Trial> with_users(Trial trial, const fs::path& copy, const machine::Layou
 Result<Trial> try_copy(migration::Source& source, const machine::Layout& layout) {
     const Scratch copy(scratch_path(layout.root(), "copy"));
     const Instant began = clock::since_boot();
-    if (auto done = source.copy(copy.path()); !done) return tl::unexpected(done.error());
+    QUORATE_TRY(source.copy(copy.path()));
     const Instant copied = clock::since_boot();
-    const auto survey = migration::survey(copy.path());
-    if (!survey) return tl::unexpected(survey.error());
+    const auto survey = QUORATE_TRY(migration::survey(copy.path()));
     const Span reading = clock::since_boot() - copied;
-    const auto names = migration::survey_names(copy.path());
-    if (!names) return tl::unexpected(names.error());
+    const auto names = QUORATE_TRY(migration::survey_names(copy.path()));
     const auto news = source.news(seconds(1));
     const double writes = news ? static_cast<double>(news->changes.size()) * 1e6 /
                                      static_cast<double>((clock::since_boot() - began).us)
                                : 0;
     auto clients = source.clients();
     if (!clients) warn("cannot list the clients: " + text_of(clients.error()));
-    return with_users({source.name(), *survey, *names, clients.value_or(std::vector<std::string>()),
+    return with_users({source.name(), survey, names, clients.value_or(std::vector<std::string>()),
                        writes, copied - began, reading},
                       copy.path(), layout);
 }
@@ -105,15 +103,13 @@ std::uint64_t disk_needed(std::uint64_t size, std::uint32_t replicas) {
 
 // Fails with the next step when the source does not fit.
 Result<Capacity> check_capacity(const machine::Layout& layout, const Trial& trial) {
-    const auto setup = machine::read_setup(layout.setup());
-    if (!setup) return tl::unexpected(setup.error());
-    const auto desired = machine::read_desired(layout.desired());
-    if (!desired) return tl::unexpected(desired.error());
-    if (!*setup || !*desired) return refused("is not set up; run quorate up", layout.root());
+    const auto setup = QUORATE_TRY(machine::read_setup(layout.setup()));
+    const auto desired = QUORATE_TRY(machine::read_desired(layout.desired()));
+    if (!setup || !desired) return refused("is not set up; run quorate up", layout.root());
 
     const std::uint64_t size = trial.survey.size;
     const std::uint64_t quota =
-        agent::quota_in_force(agent::extra_arguments_of((*setup)->choices)).value;
+        agent::quota_in_force(agent::extra_arguments_of(setup->choices)).value;
     if (size > quota)
         return refused("needs " + render_size(size) +
                            " in etcd, and the quota of the new cluster is " + render_size(quota) +
@@ -121,7 +117,7 @@ Result<Capacity> check_capacity(const machine::Layout& layout, const Trial& tria
                            "MiB" + in_dir(layout),
                        trial.source);
     Capacity capacity;
-    capacity.replicas = (*desired)->replicas;
+    capacity.replicas = desired->replicas;
     if (quota != std::numeric_limits<std::uint64_t>::max()) capacity.quota = quota;
     for (std::uint32_t one = 0; one < capacity.replicas; ++one) {
         const fs::path volume = layout.replica(Ordinal{one});
@@ -129,7 +125,7 @@ Result<Capacity> check_capacity(const machine::Layout& layout, const Trial& tria
         for (std::uint32_t other = 0; other < capacity.replicas; ++other)
             if (on_one_mount(volume, layout.replica(Ordinal{other}))) ++sharing;
         const std::uint64_t needed = disk_needed(size, sharing);
-        if (auto room = check_room(volume, needed); !room) return tl::unexpected(room.error());
+        QUORATE_TRY(check_room(volume, needed));
         if (one == 0) capacity.disk_needed = needed;
     }
     std::error_code error;
@@ -251,64 +247,53 @@ Result<std::unique_ptr<migration::Source>> open_other_store(const migration::Mig
     return source;
 }
 
-Exit plan_migration(const PlanArguments& arguments) {
+Result<void> plan_migration(const PlanArguments& arguments) {
     const machine::Layout layout = home_at(arguments.dir);
-    if (auto machine = must_not_be_in_a_pod(layout, "configure the migration in the Helm values");
-        !machine)
-        return fail(Exit::usage, machine.error());
-    if (auto machine =
-            must_not_be_a_server(layout,
-                                 "a cluster of servers gets data when it is founded: see "
-                                 "--datastore-endpoint and --from in quorate server --help");
-        !machine)
-        return fail(Exit::usage, machine.error());
-    if (auto owned = must_own(layout); !owned) return fail(Exit::usage, owned.error());
-    if (auto runs = must_run(layout); !runs) return not_running(runs.error());
+    QUORATE_TRY(must_not_be_in_a_pod(layout, "configure the migration in the Helm values"));
+    QUORATE_TRY(must_not_be_a_server(layout,
+                                     "a cluster of servers gets data when it is founded: see "
+                                     "--datastore-endpoint and --from in quorate server --help"));
+    QUORATE_TRY(must_own(layout));
+    QUORATE_TRY(must_run(layout));
     const migration::MigrationFiles files = migration_files(layout);
     const auto alone = machine::FileLock::attempt(files.lock());
     if (!alone || present(files.request()))
-        return fail(Exit::refused,
-                    "a migration into this cluster is running; see quorate migrate "
-                    "status" +
-                        in_dir(layout));
+        return failure_of(FailureCause::refusal,
+                          "a migration into this cluster is running; see quorate migrate "
+                          "status" +
+                              in_dir(layout));
     const ClusterStatus status = cluster_status(layout);
-    const auto member = MachineRemote(layout).member(MemberChoice::any);
-    if (!member) return fail(Exit::refused, member.error());
-    if (auto empty = must_be_empty(layout, *member); !empty)
-        return fail(Exit::refused, empty.error());
+    const auto member = QUORATE_TRY(
+        with_cause(FailureCause::refusal, MachineRemote(layout).member(MemberChoice::any)));
+    QUORATE_TRY(with_cause(FailureCause::refusal, must_be_empty(layout, member)));
 
     migration::MigrationState state;
     state.source = with_absolute_paths(arguments.source);
     state.token = token_of(state.source, status);
     const Scratch scratch(scratch_path(layout.root(), "migration"));
-    auto source = open_other_store(state.source, scratch.path(), layout, *member);
-    if (!source) return fail(Exit::usage, source.error());
-    if (auto open = must_take_writes(**source, state.source); !open)
-        return fail(open.error().kind == FailureKind::refused ? Exit::refused : Exit::usage,
-                    open.error());
-    const auto losses = agreed_losses(**source, state.source.give_up);
-    if (!losses) return fail(exit_of(losses.error(), Exit::failed), losses.error());
-    auto trial = try_copy(**source, layout);
-    if (!trial) return fail(Exit::failed, trial.error());
-    if (auto agreed = check_consent(trial->losses, state.source.give_up, trial->source); !agreed)
-        return fail(Exit::refused, agreed.error());
-    trial->losses.insert(trial->losses.end(), losses->begin(), losses->end());
-    if (!state.source.place.starts_with("mysql://")) trial->names.alike.clear();
-    if (trial->names.has_reserved)
-        return fail(Exit::refused,
-                    trial->source + ": has the key " + migration::unused_revision_key +
-                        ", which is reserved for migrations; rename or delete that key");
-    const auto capacity = check_capacity(layout, *trial);
-    if (!capacity) return fail(Exit::refused, capacity.error());
+    auto source =
+        QUORATE_TRY(as_input(open_other_store(state.source, scratch.path(), layout, member)));
+    QUORATE_TRY(with_cause_by_kind(FailureCause::refusal, FailureCause::input,
+                                   must_take_writes(*source, state.source)));
+    const auto losses = QUORATE_TRY(agreed_losses(*source, state.source.give_up));
+    auto trial = QUORATE_TRY(try_copy(*source, layout));
+    QUORATE_TRY(check_consent(trial.losses, state.source.give_up, trial.source));
+    trial.losses.insert(trial.losses.end(), losses.begin(), losses.end());
+    if (!state.source.place.starts_with("mysql://")) trial.names.alike.clear();
+    if (trial.names.has_reserved)
+        return failure_of(FailureCause::refusal,
+                          trial.source + ": has the key " + migration::unused_revision_key +
+                              ", which is reserved for migrations; rename or delete that key");
+    const auto capacity =
+        QUORATE_TRY(with_cause(FailureCause::refusal, check_capacity(layout, trial)));
 
-    if (auto written = files.write_state(state); !written)
-        return fail(Exit::failed, written.error());
+    QUORATE_TRY(files.write_state(state));
     if (arguments.output == "json")
-        std::cout << json_lines(plan_as_json(*trial, *capacity, state.token)) << std::endl;
+        std::cout << json_lines(plan_as_json(trial, capacity, state.token)) << std::endl;
     else
-        print_plan(*trial, *capacity,
+        print_plan(trial, capacity,
                    "quorate migrate apply --token " + state.token + in_dir(layout));
-    return Exit::ok;
+    return {};
 }
 
 }  // namespace

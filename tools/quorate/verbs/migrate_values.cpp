@@ -11,15 +11,13 @@ void add_migrate_values(const Verb& migrate) {
         "values", "converts a values file of vCluster 0.19 or older to the current syntax");
     auto file = std::make_shared<std::string>();
     convert.add_option("file", *file, "values file for the old chart").required();
-    convert.runs([file] {
-        const auto text = vcluster::read_text(*file);
-        if (!text) return fail(Exit::usage, text.error());
-        const auto converted = vcluster::convert(*text, *file);
-        if (!converted) return fail(Exit::usage, converted.error());
-        for (const std::string& line : converted->remarks)
+    convert.runs([file]() -> Result<void> {
+        const auto text = QUORATE_TRY(as_input(vcluster::read_text(*file)));
+        const auto converted = QUORATE_TRY(as_input(vcluster::convert(text, *file)));
+        for (const std::string& line : converted.remarks)
             warn(line);
-        std::cout << converted->text << std::flush;
-        return Exit::ok;
+        std::cout << converted.text << std::flush;
+        return {};
     });
 }
 

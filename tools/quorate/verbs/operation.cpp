@@ -9,29 +9,29 @@
 namespace quorate::cli {
 namespace {
 
-Exit abort_operation(const TargetArguments& arguments) {
-    auto target = find_remote(arguments, Needs::agents);
-    if (!target) return target.error();
-    const auto running = last_operation(*target);
-    if (!running) return target->print_failure(running.error());
-    if (!*running || has_ended(**running)) {
+Result<void> abort_operation(const TargetArguments& arguments) {
+    auto target = QUORATE_TRY(find_remote(arguments, Needs::agents));
+    const auto running = QUORATE_TRY(last_operation(*target));
+    if (!running || has_ended(*running)) {
         if (const std::string cancel = target->command_to_cancel_migration(); !cancel.empty())
-            return fail(Exit::refused, "a migration is unfinished; to cancel it: " + cancel);
+            return failure_of(FailureCause::refusal,
+                              "a migration is unfinished; to cancel it: " + cancel);
         std::cout << "no operation is running; nothing was changed" << std::endl;
-        return Exit::ok;
+        return {};
     }
-    const Operation& operation = **running;
+    const Operation& operation = *running;
     if (auto cancelled = cancel_operation(*target, operation.id); !cancelled) {
         cancelled.error().where = operation.title + ": not cancelled";
-        return target->print_failure(cancelled.error());
+        return cancelled;
     }
     const auto now = last_operation(*target);
     if (now && *now && (*now)->id == operation.id && (*now)->stage == OperationStage::done)
-        return fail(Exit::refused, operation.title + ": not cancelled: it was done first");
+        return failure_of(FailureCause::refusal,
+                          operation.title + ": not cancelled: it was done first");
     std::cout << operation.title << ": cancelled; " << state_after_withdrawal(operation)
               << "\nto wait for the cluster: " << target->command("wait", " --for steady")
               << std::endl;
-    return Exit::ok;
+    return {};
 }
 
 struct RelayArguments : TargetArguments {
@@ -42,15 +42,14 @@ struct RelayArguments : TargetArguments {
 };
 
 // A refusal is an answer, so it goes to stdout, where it cannot be taken for an error of kubectl.
-Exit relay(const RelayArguments& arguments) {
-    const auto target = find_remote(arguments, Needs::agents);
-    if (!target) return target.error();
+Result<void> relay(const RelayArguments& arguments) {
+    const auto target = QUORATE_TRY(find_remote(arguments, Needs::agents));
     const Ordinal agent{*arguments.replica};
-    const auto refusal = arguments.id == 0 ? target->request(agent, arguments.request)
-                                           : target->cancel(agent, OperationId{arguments.id});
-    if (!refusal) return target->print_failure(refusal.error());
-    std::cout << *refusal << std::flush;
-    return Exit::ok;
+    const auto refusal = QUORATE_TRY(
+        from_cluster(arguments.id == 0 ? target->request(agent, arguments.request)
+                                       : target->cancel(agent, OperationId{arguments.id})));
+    std::cout << refusal << std::flush;
+    return {};
 }
 
 }  // namespace

@@ -25,7 +25,7 @@ struct RecoverArguments : SalvageArguments {
     using SalvageArguments::SalvageArguments;
 
     bool salvage = false;
-    std::string patience = "60s";
+    Duration patience = "60s";
 };
 
 // The words with which agents of all releases refuse a plan.
@@ -62,16 +62,16 @@ std::vector<Reply<std::string>> await_plans(Remote& target, Span timeout) {
 
 // A refusal says more than a missing answer.
 template <class Answer>
-Exit no_agent_did(const Remote& target, const std::vector<Reply<Answer>>& replies) {
+Result<void> no_agent_did(const Remote& target, const std::vector<Reply<Answer>>& replies) {
     std::string cause;
     for (const auto& [replica, answer] : replies) {
         if (answer) continue;
         if (answer.error().kind == FailureKind::refused)
-            return target.print_failure({FailureKind::refused, answer.error().what, replica.name});
+            return failure_of(FailureCause::refusal, answer.error().what, replica.name);
         if (cause.empty()) cause = " (" + replica.name + ": " + answer.error().what + ")";
     }
-    return fail(Exit::unreachable,
-                "no agent answers" + cause + "; see " + target.command("status"));
+    return failure_of(FailureCause::unreachable,
+                      "no agent answers" + cause + "; see " + target.command("status"));
 }
 
 void add_other_volumes(agent::RecoveryOffer& offer, const ClusterStatus& status) {
@@ -135,14 +135,11 @@ std::string render_other_sources(const agent::RecoveryOffer& offer,
            "\nIf none is higher than the best survivor's, use the plan below.\n\n";
 }
 
-Exit plan(const RecoverArguments& arguments) {
-    const auto timeout = duration_of("--timeout", arguments.patience);
-    if (!timeout) return Exit::usage;
-    auto target = find_remote(arguments, Needs::agents);
-    if (!target) return target.error();
+Result<void> plan(const RecoverArguments& arguments) {
+    auto target = QUORATE_TRY(find_remote(arguments, Needs::agents));
     if (arguments.salvage || !arguments.use.empty() || !arguments.backup.place.empty())
         return print_salvage_plan(*target, arguments);
-    const auto replies = await_plans(*target, *timeout);
+    const auto replies = await_plans(*target, arguments.patience);
     const ClusterStatus status = target->status().value_or(ClusterStatus());
     for (const auto& one : replies) {
         auto offer = agent::offer_in(one.answer.value_or(""));
@@ -150,22 +147,24 @@ Exit plan(const RecoverArguments& arguments) {
         // An agent that is cut off makes a plan although the other members serve.
         for (const MemberReport& member : status.members)
             if (serves_clients(member))
-                return fail(Exit::refused, member.name +
-                                               " is serving, so quorum is not lost; see " +
-                                               target->command("status"));
+                return failure_of(FailureCause::refusal,
+                                  member.name + " is serving, so quorum is not lost; see " +
+                                      target->command("status"));
         add_other_volumes(*offer, status);
-        if (printed(arguments.format, json_of(*offer))) return Exit::ok;
+        if (printed(arguments.format, json_of(*offer))) return {};
         if (offer->plan.may_lose) std::cout << render_other_sources(*offer, status.backup, *target);
         std::cout << render_offer(*offer, status.members, target->command("recover apply"))
                   << std::flush;
-        return Exit::ok;
+        return {};
     }
-    if (any_answered(replies)) return fail(Exit::failed, "the agent's plan cannot be read");
+    if (any_answered(replies))
+        return failure_of(FailureCause::other, "the agent's plan cannot be read");
     if (std::ranges::any_of(replies, finds_no_survivor)) {
         if (target->reaches_all_replicas()) return print_salvage_plan(*target, arguments);
-        return fail(Exit::refused,
-                    "no replica has reported a usable volume; to see what can be salvaged from "
-                    "all pods, run kubectl quorate recover plan");
+        return failure_of(
+            FailureCause::refusal,
+            "no replica has reported a usable volume; to see what can be salvaged from "
+            "all pods, run kubectl quorate recover plan");
     }
     std::cout << render_set_aside(status.members) << std::flush;
     return no_agent_did(*target, replies);
@@ -173,12 +172,9 @@ Exit plan(const RecoverArguments& arguments) {
 
 // Sends the approval to all agents: any of them may be the one that rebuilds, and it happens only
 // once.
-Exit apply(const RecoverArguments& arguments) {
+Result<void> apply(const RecoverArguments& arguments) {
     if (is_salvage_token(arguments.token)) return apply_salvage(arguments);
-    const auto timeout = duration_of("--timeout", arguments.timeout);
-    if (!timeout) return Exit::usage;
-    const auto target = find_remote(arguments, Needs::agents);
-    if (!target) return target.error();
+    const auto target = QUORATE_TRY(find_remote(arguments, Needs::agents));
     const auto replies = ask_each<void>(target->replicas(), [&](Ordinal agent) {
         return target->approve_recovery(agent, arguments.token);
     });
@@ -186,11 +182,11 @@ Exit apply(const RecoverArguments& arguments) {
     std::cout << "approved; " << target->command("wait", " --for steady")
               << " waits for the rebuild to finish" << std::endl;
     // Until the rebuild is ordered, `status` and `wait` would go on asking for an approval.
-    Polling(*target, std::min(*timeout, order_patience)).until([&] {
+    Polling(*target, std::min<Span>(arguments.timeout, order_patience)).until([&] {
         const auto status = target->status();
         return status && !(status->parked && status->parked->cause == ParkedBy::quorum);
     });
-    return Exit::ok;
+    return {};
 }
 
 }  // namespace

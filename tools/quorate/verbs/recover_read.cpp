@@ -28,35 +28,29 @@ struct ReadArguments {
 
 Result<void> print_source(const agent::SurveyedVolume& volume, const ReadArguments& arguments) {
     const std::filesystem::path file = volume.scratch / "salvaged.db";
-    if (auto written = write_source(volume, arguments.source, arguments.digest, file); !written)
-        return written;
+    QUORATE_TRY(write_source(volume, arguments.source, arguments.digest, file));
     std::ostream out(unfiltered(std::cout));
     if (!(out << std::ifstream(file, std::ios::binary).rdbuf() << std::flush))
         return failed("write", errno, "standard output");
     return {};
 }
 
-Exit read_volume(ReadArguments arguments) {
+Result<void> read_volume(ReadArguments arguments) {
     if (arguments.etcd.empty()) {
-        const auto configured = vcluster::read_config("/etc/quorate/vcluster.yaml");
-        if (!configured) return fail(Exit::usage, configured.error());
-        arguments.etcd = configured->etcd;
+        const auto configured =
+            QUORATE_TRY(as_input(vcluster::read_config("/etc/quorate/vcluster.yaml")));
+        arguments.etcd = configured.etcd;
     }
-    const auto etcd = process::find_etcd(arguments.etcd);
-    if (!etcd) return fail(Exit::usage, etcd.error());
+    const auto etcd = QUORATE_TRY(as_input(process::find_etcd(arguments.etcd)));
     const disk::Volume root{arguments.volume};
     // The volume is the only place in a pod that has room for a database.
     const Scratch scratch(scratch_path(disk::workplace(root), "salvage"));
     const agent::SurveyedVolume volume{root, Lineage{arguments.lineage}, Epoch{arguments.epoch},
-                                       *etcd, scratch.path()};
-    if (!arguments.source.empty()) {
-        const auto sent = print_source(volume, arguments);
-        return sent ? Exit::ok : fail(Exit::failed, sent.error());
-    }
-    const auto survey = survey_volume(volume);
-    if (!survey) return fail(Exit::failed, survey.error());
-    std::cout << json_line(json_of(*survey)) << std::endl;
-    return Exit::ok;
+                                       etcd, scratch.path()};
+    if (!arguments.source.empty()) return print_source(volume, arguments);
+    const auto survey = QUORATE_TRY(survey_volume(volume));
+    std::cout << json_line(json_of(survey)) << std::endl;
+    return {};
 }
 
 }  // namespace

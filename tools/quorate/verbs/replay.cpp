@@ -14,22 +14,20 @@
 namespace quorate::cli {
 namespace {
 
-Exit replay_journal(const std::string& path, bool quiet) {
+Result<void> replay_journal(const std::string& path, bool quiet) {
     const std::filesystem::path file = path;
     if (const migration::MigrationFiles files(file.parent_path()); files.state() == file)
         return replay_migration(files, quiet);
-    const auto source = open_source(path);
-    if (!source) return fail(Exit::journal, source.error());
-    const auto whole = WholeJournal::of(**source);
-    if (!whole) return fail(Exit::journal, whole.error());
-    const replay::Verdict verdict = replay::replay(*whole, release());
-    if (!quiet) std::cout << replay::render(*whole);
+    const auto source = QUORATE_TRY(open_source(path));
+    const auto whole = QUORATE_TRY(with_cause(FailureCause::journal, WholeJournal::of(*source)));
+    const replay::Verdict verdict = replay::replay(whole, release());
+    if (!quiet) std::cout << replay::render(whole);
     if (!verdict.agrees()) {
         std::cout << std::flush;
-        return fail(Exit::journal, path + ": " + replay::explain(verdict));
+        return failure_of(FailureCause::journal, path + ": " + replay::explain(verdict));
     }
-    std::cout << (*source)->owner() << ": " << replay::explain(verdict) << std::endl;
-    return Exit::ok;
+    std::cout << source->owner() << ": " << replay::explain(verdict) << std::endl;
+    return {};
 }
 
 }  // namespace

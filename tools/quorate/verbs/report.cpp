@@ -29,7 +29,7 @@ struct ReportArguments {
     std::shared_ptr<Locator> locator;
     std::vector<std::string> paths;
     std::string dir;
-    std::string since;
+    Duration since;
     std::string file = "incident.html";
 };
 
@@ -52,15 +52,15 @@ std::vector<fs::path> journals_at(const std::string& path) {
     return found;
 }
 
-Exit read_local_accounts(const ReportArguments& arguments, ReportSources& into) {
+Result<void> read_local_accounts(const ReportArguments& arguments, ReportSources& into) {
     std::vector<std::string> paths = arguments.paths;
     if (paths.empty()) paths.push_back(arguments.dir.empty() ? default_dir() : arguments.dir);
     for (const std::string& path : paths) {
         if (!present(path))
-            return fail(Exit::usage,
-                        path +
-                            ": not found; specify a cluster directory or exported journals, or use "
-                            "kubectl quorate report");
+            return bad_input(
+                path +
+                ": not found; specify a cluster directory or exported journals, or use "
+                "kubectl quorate report");
         std::string& name = into.accounts.name;
         name += (name.empty() ? "" : ", ") + home_at(path).root().filename().string();
         const migration::MigrationFiles files(local_remote(path)->migration_folder());
@@ -68,29 +68,28 @@ Exit read_local_accounts(const ReportArguments& arguments, ReportSources& into) 
         for (const fs::path& one : journals_at(path))
             into.accounts.read(one);
     }
-    return Exit::ok;
+    return {};
 }
 
-Exit fetch_accounts(const ReportArguments& arguments, ReportSources& into) {
-    const auto target = arguments.locator->find();
-    if (!target) return target.error();
+Result<void> fetch_accounts(const ReportArguments& arguments, ReportSources& into) {
+    const auto target = QUORATE_TRY(arguments.locator->find());
     if (target->replicas().empty())
-        return fail(Exit::unreachable,
-                    "there are no pods; start them with " + target->command("resume"));
+        return failure_of(FailureCause::unreachable,
+                          "there are no pods; start them with " + target->command("resume"));
     into.accounts.fetch(*target, target->replicas());
-    return Exit::ok;
+    return {};
 }
 
-Exit fail_without_events(const Accounts& accounts) {
+Result<void> fail_without_events(const Accounts& accounts) {
     std::optional<Instant> last;
     for (const incident::Account& account : accounts.of_replicas)
         last = std::max(last, account.last());
     if (last)
-        return fail(Exit::usage, "--since: no events in this period; the last one was at " +
-                                     replay::utc(*last) +
-                                     "; give a longer duration, or omit --since");
-    return fail(Exit::journal, "no journal with events was found" +
-                                   (accounts.notes.empty() ? "" : ". " + accounts.notes.front()));
+        return bad_input("--since: no events in this period; the last one was at " +
+                         replay::utc(*last) + "; give a longer duration, or omit --since");
+    return failure_of(FailureCause::journal,
+                      "no journal with events was found" +
+                          (accounts.notes.empty() ? "" : ". " + accounts.notes.front()));
 }
 
 void add_migration_steps(const std::vector<api::Explained>& steps, incident::Incident& into) {
@@ -106,21 +105,16 @@ void add_migration_steps(const std::vector<api::Explained>& steps, incident::Inc
     if (!into.entries.empty()) into.to = std::max(into.to, into.entries.back().at);
 }
 
-Exit write_incident(const ReportArguments& arguments,
-                    Exit (*read_accounts)(const ReportArguments&, ReportSources&)) {
+Result<void> write_incident(const ReportArguments& arguments,
+                            Result<void> (*read_accounts)(const ReportArguments&, ReportSources&)) {
     std::error_code error;
     if (const auto there = fs::symlink_status(arguments.file, error);
         arguments.file != "-" && fs::exists(there) && !fs::is_regular_file(there))
-        return fail(
-            Exit::usage,
-            arguments.file + ": is not a regular file; use --to - to write the page to stdout");
+        return bad_input(arguments.file +
+                         ": is not a regular file; use --to - to write the page to stdout");
     ReportSources sources;
-    if (!arguments.since.empty()) {
-        const auto span = duration_of("--since", arguments.since);
-        if (!span) return Exit::usage;
-        sources.accounts.since = clock::wall() - *span;
-    }
-    if (const Exit read = read_accounts(arguments, sources); read != Exit::ok) return read;
+    if (arguments.since.is_given()) sources.accounts.since = clock::wall() - arguments.since;
+    QUORATE_TRY(read_accounts(arguments, sources));
     incident::Incident found = sources.accounts.incident();
     if (found.events == 0) return fail_without_events(sources.accounts);
     add_migration_steps(sources.migration, found);
@@ -130,18 +124,17 @@ Exit write_incident(const ReportArguments& arguments,
     if (arguments.file == "-") {
         // The page's policy allows its script only if no byte of it has changed.
         std::ostream out(unfiltered(std::cout));
-        return out << page << std::flush ? Exit::ok
-                                         : fail(Exit::failed, "cannot write the page to stdout");
+        if (out << page << std::flush) return {};
+        return failure_of(FailureCause::other, "cannot write the page to stdout");
     }
-    if (auto written = replace_file(fs::absolute(arguments.file, error), page); !written)
-        return fail(Exit::failed, written.error());
+    QUORATE_TRY(replace_file(fs::absolute(arguments.file, error), page));
     std::cout << render_summary(found, output_columns()) << "\nwrote " << arguments.file
               << "; open it in a browser" << std::endl;
     if (const char* user = std::getenv("SUDO_USER");
         user != nullptr && std::string_view(user) != "root" && ::geteuid() == 0)
         std::cout << "only root may read it; to change that: sudo chown " << as_word(user) << " "
                   << as_word(arguments.file) << std::endl;
-    return Exit::ok;
+    return {};
 }
 
 Verb add_report_verb(const Verb& program, ReportArguments& arguments) {
@@ -169,11 +162,10 @@ void add_report_also_of_files(const Verb& program) {
     verb.add_option("paths", arguments->paths,
                     "the directory of a cluster, running or stopped; or exported journals");
     verb.add_option("--dir", arguments->dir, "directory of the cluster").excludes({"paths"});
-    verb.runs([arguments] {
+    verb.runs([arguments]() -> Result<void> {
         if (!arguments->paths.empty()) return write_incident(*arguments, read_local_accounts);
         const std::string dir = arguments->dir.empty() ? default_dir() : arguments->dir;
-        if (is_installed(home_at(dir)))
-            if (auto home = must_be_home(home_at(dir)); !home) return not_running(home.error());
+        if (is_installed(home_at(dir))) QUORATE_TRY(must_have_joined(home_at(dir)));
         if (!is_server(home_at(dir))) return write_incident(*arguments, read_local_accounts);
         // The other journals of a server's cluster are on other machines.
         arguments->locator = locator_of_directory(dir);

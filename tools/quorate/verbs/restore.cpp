@@ -27,92 +27,79 @@ struct RestoreArguments : TargetArguments {
     MomentArguments moment;
     PartialRestoreArguments partial;
     std::string token;
-    std::string timeout = "15m";
+    Duration timeout = "15m";
 };
 
-// One run of `plan` or `apply`. All functions print their failures.
+// One run of `plan` or `apply`.
 class RestoreCommand {
   public:
-    using Action = Exit (RestoreCommand::*)();
+    using Action = Result<void> (RestoreCommand::*)();
 
-    static Exit run(RestoreArguments arguments, Action action) {
-        const auto timeout = duration_of("--timeout", arguments.timeout);
-        if (!timeout) return Exit::usage;
-        const auto moment = moment_of(arguments.moment);
-        if (!moment) return fail(Exit::usage, moment.error());
-        arguments.source.moment = *moment;
-        if (auto valid = check_partial_restore_options(arguments.partial); !valid)
-            return fail(Exit::usage, valid.error());
+    static Result<void> run(RestoreArguments arguments, Action action) {
+        arguments.source.moment = QUORATE_TRY(moment_of(arguments.moment));
+        QUORATE_TRY(as_input(check_partial_restore_options(arguments.partial)));
         std::optional<LastWords> words;
         if (action != &RestoreCommand::plan) words.emplace(not_requested_yet);
-        const auto target = find_remote(arguments, Needs::files);
-        if (!target) return target.error();
-        const auto restores = target->restores("restore");
-        if (!restores) return fail(Exit::usage, restores.error());
-        if (auto runs = target->check_running(); !runs) return not_running(runs.error());
+        const auto target = QUORATE_TRY(find_remote(arguments, Needs::files));
+        const auto restores = QUORATE_TRY(as_input(target->restores("restore")));
+        QUORATE_TRY(target->check_running());
         if (const auto status = target->status(); status && is_closed_by_migration(*status))
-            return fail(Exit::refused,
-                        "a migration has closed this cluster, and after a restore both would take "
-                        "writes; restore the new cluster, or first reopen this one: see " +
-                            target->command("status"));
-        RestoreCommand command(arguments, *target, **restores, *timeout);
+            return failure_of(
+                FailureCause::refusal,
+                "a migration has closed this cluster, and after a restore both would take "
+                "writes; restore the new cluster, or first reopen this one: see " +
+                    target->command("status"));
+        RestoreCommand command(arguments, *target, *restores, arguments.timeout);
         return (command.*action)();
     }
 
-    Exit plan() {
+    Result<void> plan() {
         Source named = arguments_.source;
-        const auto place = named.place.empty() ? arguments_.locator->own_store() : named.place;
-        if (!place) return place.error();
-        named.place = *place;
-        const auto source = restores_.reach(named);
-        if (!source) return target_.print_failure(source.error());
+        if (named.place.empty()) named.place = QUORATE_TRY(arguments_.locator->own_store());
+        const auto source = QUORATE_TRY(from_cluster(restores_.reach(named)));
         const auto member = target_.member(MemberChoice::any);
-        if (!arguments_.partial.selection) return plan_whole(*source, member);
-        return member ? plan_keys(*source, *member) : target_.print_failure(member.error());
+        if (!arguments_.partial.selection) return plan_whole(source, member);
+        return member ? plan_keys(source, *member) : from_cluster(member.error());
     }
 
-    Exit apply_kept_plan() {
-        auto planned = restores_.kept_plan();
-        if (!planned) return planned.error();
-        RestorePlan& plan = planned->plan;
+    Result<void> apply_kept_plan() {
+        auto planned = QUORATE_TRY(restores_.kept_plan());
+        RestorePlan& plan = planned.plan;
         if (plan.token != arguments_.token)
-            return fail(Exit::refused,
-                        "the token does not match the latest plan, and only that is kept; run "
-                        "quorate restore plan again");
-        if (planned->partial.selection) return apply_keys(planned->partial, plan.source);
-        if (const auto exit = watch_or_refuse(target_, plan.token, timeout_)) return *exit;
-        const auto record = restores_.record();
-        if (!record) return target_.print_failure(record.error());
-        if (token_of(plan, *record) != plan.token)
-            return fail(Exit::refused,
-                        "the cluster was restored or rebuilt after the plan was made; run quorate "
-                        "restore plan");
+            return failure_of(
+                FailureCause::refusal,
+                "the token does not match the latest plan, and only that is kept; run "
+                "quorate restore plan again");
+        if (planned.partial.selection) return apply_keys(planned.partial, plan.source);
+        if (QUORATE_TRY(watch_or_refuse(target_, plan.token, timeout_))) return {};
+        const auto record = QUORATE_TRY(from_cluster(restores_.record()));
+        if (token_of(plan, record) != plan.token)
+            return failure_of(
+                FailureCause::refusal,
+                "the cluster was restored or rebuilt after the plan was made; run quorate "
+                "restore plan");
         const Consent& more = arguments_.source.give_up;
         plan.source.give_up.insert(plan.source.give_up.end(), more.begin(), more.end());
         return apply_restore(target_, restores_, plan, timeout_);
     }
 
     // Makes the plan again, and compares the tokens.
-    Exit apply_repeated_plan() {
-        if (!arguments_.partial.selection)
-            if (const auto exit = watch_or_refuse(target_, arguments_.token, timeout_))
-                return *exit;
-        const auto source = restores_.reach(arguments_.source);
-        if (!source) return target_.print_failure(source.error());
-        if (arguments_.partial.selection) return apply_keys(arguments_.partial, *source);
-        auto preview = preview_whole(*source, nullptr);
-        if (!preview) return preview.error();
-        RestorePlan& plan = preview->plan;
+    Result<void> apply_repeated_plan() {
+        if (!arguments_.partial.selection &&
+            QUORATE_TRY(watch_or_refuse(target_, arguments_.token, timeout_)))
+            return {};
+        const auto source = QUORATE_TRY(from_cluster(restores_.reach(arguments_.source)));
+        if (arguments_.partial.selection) return apply_keys(arguments_.partial, source);
+        auto preview = QUORATE_TRY(preview_whole(source, nullptr));
+        RestorePlan& plan = preview.plan;
         // Only the token shows whether the plan had found a quorum.
         plan.without_quorum = token_of(plan, record_) != arguments_.token;
         bind_plan(plan, record_);
         if (plan.token != arguments_.token)
-            return fail(Exit::refused,
-                        "the token does not match this snapshot and the current cluster; run "
-                        "kubectl quorate restore plan");
-        if (auto agreed = check_consent(preview->losses, plan.source.give_up, plan.source.place);
-            !agreed)
-            return fail(Exit::refused, agreed.error());
+            return failure_of(FailureCause::refusal,
+                              "the token does not match this snapshot and the current cluster; run "
+                              "kubectl quorate restore plan");
+        QUORATE_TRY(check_consent(preview.losses, plan.source.give_up, plan.source.place));
         plan.source.place = *scratch_ / "snapshot.db";
         return apply_restore(target_, restores_, plan, timeout_);
     }
@@ -129,38 +116,33 @@ class RestoreCommand {
     }
 
     // Also reads the record. `member`: null if none serves.
-    tl::expected<RestorePreview, Exit> preview_whole(Source source, const ServingMember* member) {
+    Result<RestorePreview> preview_whole(Source source, const ServingMember* member) {
         if (member != nullptr) {
             source.asker = backup_owner(*member);
             await_deletion_in_backup(source, *member);
         }
-        if (auto found = check_source(source, warn); !found)
-            return tl::unexpected(fail(Exit::usage, found.error()));
-        const auto record = restores_.record();
-        if (!record) return tl::unexpected(target_.print_failure(record.error()));
-        record_ = *record;
-        if (auto made = make_scratch(); !made)
-            return tl::unexpected(fail(Exit::failed, made.error()));
+        QUORATE_TRY(as_input(check_source(source, warn)));
+        record_ = QUORATE_TRY(from_cluster(restores_.record()));
+        QUORATE_TRY(make_scratch());
         return preview_restore(source, member, scratch_->path());
     }
 
-    Exit plan_whole(const Source& source, const Result<ServingMember>& member) {
-        auto preview = preview_whole(source, member ? &*member : nullptr);
-        if (!preview) return preview.error();
+    Result<void> plan_whole(const Source& source, const Result<ServingMember>& member) {
+        auto preview = QUORATE_TRY(preview_whole(source, member ? &*member : nullptr));
         if (auto fits = restores_.check_size(*scratch_ / "snapshot.db"); !fits)
             return unusable(fits.error());
-        RestorePlan& plan = preview->plan;
+        RestorePlan& plan = preview.plan;
         if (member)
-            preview->takes = restores_.expected_time(*preview);
+            preview.takes = restores_.expected_time(preview);
         else if (has_quorum(target_) == false)
             plan.without_quorum = true;
         else  // the cluster may serve, so the plan alone would not explain the missing comparison
             warn(text_of(member.error()));
         if (!member) warn_if_no_agent_answers();
-        const auto agreed = check_consent(preview->losses, plan.source.give_up, plan.source.place);
+        const auto agreed = check_consent(preview.losses, plan.source.give_up, plan.source.place);
         if (agreed) bind_plan(plan, record_);
-        if (const Exit shown = keep_and_print(*preview); shown != Exit::ok) return shown;
-        return agreed ? Exit::ok : fail(Exit::refused, agreed.error());
+        QUORATE_TRY(keep_and_print(preview));
+        return agreed;
     }
 
     void warn_if_no_agent_answers() {
@@ -171,31 +153,30 @@ class RestoreCommand {
                  target_.command("status"));
     }
 
-    Exit plan_keys(const Source& source, const ServingMember& member) {
-        if (auto made = make_scratch(); !made) return fail(Exit::failed, made.error());
-        const auto preview =
-            preview_partial_restore(arguments_.partial, source, member, scratch_->path());
-        return preview ? keep_and_print(*preview) : preview.error();
+    Result<void> plan_keys(const Source& source, const ServingMember& member) {
+        QUORATE_TRY(make_scratch());
+        const auto preview = QUORATE_TRY(
+            preview_partial_restore(arguments_.partial, source, member, scratch_->path()));
+        return keep_and_print(preview);
     }
 
     // A plan without a token cannot be applied.
     template <class Preview>
-    Exit keep_and_print(const Preview& preview) const {
+    Result<void> keep_and_print(const Preview& preview) const {
         Result<std::string> apply;
         if (!preview.plan.token.empty())
             apply = restores_.keep_plan({preview.plan, arguments_.partial});
-        if (!apply) return fail(Exit::failed, apply.error());
+        if (!apply) return tl::unexpected(apply.error());
         if (!printed(arguments_.format, json_of(preview)))
             std::cout << render(preview, *apply) << std::flush;
-        return Exit::ok;
+        return {};
     }
 
-    Exit apply_keys(const PartialRestoreArguments& partial, const Source& source) {
+    Result<void> apply_keys(const PartialRestoreArguments& partial, const Source& source) {
         const LastWords words("interrupted; some keys may be restored, so run the command again");
-        const auto member = target_.member(MemberChoice::leader);
-        if (!member) return target_.print_failure(member.error());
-        if (auto made = make_scratch(); !made) return fail(Exit::failed, made.error());
-        return apply_partial_restore(partial, source, arguments_.token, *member, scratch_->path());
+        const auto member = QUORATE_TRY(from_cluster(target_.member(MemberChoice::leader)));
+        QUORATE_TRY(make_scratch());
+        return apply_partial_restore(partial, source, arguments_.token, member, scratch_->path());
     }
 
     const RestoreArguments& arguments_;

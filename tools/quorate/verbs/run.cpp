@@ -21,26 +21,27 @@ struct RunArguments {
     std::vector<std::string> command;
 };
 
-Exit run_at(const Result<std::unique_ptr<agent::Place>>& place) {
-    if (!place) return fail(Exit::usage, place.error());
+Result<int> run_at(const Result<std::unique_ptr<agent::Place>>& place) {
+    if (!place) return failure_of(FailureCause::input, place.error());
     const auto ended = agent::run_agent(**place, release());
-    return ended ? Exit::ok : fail(ended.error().exit, ended.error().cause);
+    if (ended) return 0;
+    printed_now(ended.error().cause);  // to close the place may take long
+    return static_cast<int>(ended.error().exit);
 }
 
-Exit run(const RunArguments& arguments) {
+Result<int> run(const RunArguments& arguments) {
     ::prctl(PR_SET_NAME, "quorate");  // it may have been started as /proc/self/exe
     if (arguments.config) {
         pod::prepare_for_signals();
         if (const auto container = pod::container_to_run(*arguments.config, arguments.command))
-            return static_cast<Exit>(pod::run_first_process(*container, warn));
+            return pod::run_first_process(*container, warn);
         return run_at(pod::PodPlace::open(*arguments.config, arguments.command, warn));
     }
-    if (!arguments.ordinal)
-        return fail(Exit::usage, "run: needs --config FILE in a pod, or --ordinal K");
+    if (!arguments.ordinal) return bad_input("run: needs --config FILE in a pod, or --ordinal K");
     if (*arguments.ordinal < 0 || *arguments.ordinal >= limits::replicas_max)
-        return fail(Exit::usage, "--ordinal: " + std::to_string(*arguments.ordinal) +
-                                     " is not a replica; the range is 0 to " +
-                                     std::to_string(limits::replicas_max - 1));
+        return bad_input("--ordinal: " + std::to_string(*arguments.ordinal) +
+                         " is not a replica; the range is 0 to " +
+                         std::to_string(limits::replicas_max - 1));
     const Ordinal self{static_cast<std::uint32_t>(*arguments.ordinal)};
     const machine::Layout layout = home_at(arguments.dir);
     return run_at(is_server(layout) ? servers::ServerPlace::open(layout)
@@ -60,7 +61,7 @@ void add_run(const Verb& program) {
     verb.add_option("command", arguments->command,
                     "in a pod: control plane command to start once etcd is usable, given after --")
         .excludes({"--ordinal"});
-    verb.runs([arguments] { return run(*arguments); });
+    verb.runs_with_status([arguments] { return run(*arguments); });
 }
 
 }  // namespace quorate::cli

@@ -18,55 +18,45 @@ struct ScaleArguments {
     std::string dir = default_dir();
     std::int64_t replicas = 0;
     bool wait = false;
-    std::string timeout = "5m";
+    Duration timeout = "5m";
 };
 
 // Checks only the ports of new replicas: replicas that ran before may still be stopping.
 Result<void> check_new_ports(const machine::Layout& layout, const Desired& before,
                              std::uint32_t replicas) {
-    auto setup = machine::read_setup(layout.setup());
-    if (!setup) return tl::unexpected(setup.error());
+    auto setup = QUORATE_TRY(machine::read_setup(layout.setup()));
     std::error_code error;
     for (std::uint32_t i = before.replicas; i < replicas; ++i)
-        if (*setup && !std::filesystem::exists(layout.agent_pid(Ordinal{i}), error) &&
+        if (setup && !std::filesystem::exists(layout.agent_pid(Ordinal{i}), error) &&
             !process::running_process(layout.etcd_pid(Ordinal{i})))
-            if (auto free = check_ports_of(**setup, Ordinal{i}); !free) return free;
+            QUORATE_TRY(check_ports_of(*setup, Ordinal{i}));
     return {};
 }
 
-Exit scale(const ScaleArguments& arguments) {
-    if (auto fine = check_replicas(arguments.replicas); !fine)
-        return fail(Exit::usage, fine.error());
-    const auto timeout = duration_of("--timeout", arguments.timeout);
-    if (!timeout) return Exit::usage;
+Result<void> scale(const ScaleArguments& arguments) {
+    QUORATE_TRY(check_replicas(arguments.replicas));
     const machine::Layout layout = home_at(arguments.dir);
-    if (auto machine = must_not_be_in_a_pod(layout, "use kubectl scale statefulset"); !machine)
-        return fail(Exit::usage, machine.error());
-    if (auto machine = must_not_be_a_server(
-            layout, "for more servers run quorate token create, for fewer quorate server remove");
-        !machine)
-        return fail(Exit::usage, machine.error());
-    if (auto owned = must_own(layout); !owned) return fail(Exit::usage, owned.error());
-    if (auto runs = must_run(layout); !runs) return not_running(runs.error());
-    auto before = machine::read_desired(layout.desired());
-    if (!before) return fail(Exit::failed, before.error());
-    Desired desired = before->value_or(Desired{});
+    QUORATE_TRY(must_not_be_in_a_pod(layout, "use kubectl scale statefulset"));
+    QUORATE_TRY(must_not_be_a_server(
+        layout, "for more servers run quorate token create, for fewer quorate server remove"));
+    QUORATE_TRY(must_own(layout));
+    QUORATE_TRY(must_run(layout));
+    auto before = QUORATE_TRY(machine::read_desired(layout.desired()));
+    Desired desired = before.value_or(Desired{});
     const auto replicas = static_cast<std::uint32_t>(arguments.replicas);
-    if (auto free = check_new_ports(layout, desired, replicas); !free)
-        return fail(Exit::usage, free.error());
+    QUORATE_TRY(as_input(check_new_ports(layout, desired, replicas)));
     desired.replicas = replicas;
-    if (auto written = machine::write_desired(layout.desired(), desired); !written)
-        return fail(Exit::failed, written.error());
+    QUORATE_TRY(machine::write_desired(layout.desired(), desired));
     warn_of_even_count(replicas);
     MachineRemote target(layout);
     if (!arguments.wait) {
         std::cout << (replicas == 0 ? "the cluster pauses, and keeps its data"
                                     : "the desired replica count is " + std::to_string(replicas))
                   << "; see " << target.command("status") << std::endl;
-        return Exit::ok;
+        return {};
     }
     const LastWords words("stopped waiting; the agents go on: see " + target.command("status"));
-    return await(target, {replicas == 0 ? "paused" : "steady", replicas}, *timeout);
+    return await(target, {replicas == 0 ? "paused" : "steady", replicas}, arguments.timeout);
 }
 
 }  // namespace

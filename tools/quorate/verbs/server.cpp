@@ -21,50 +21,51 @@ struct RosterArguments {
     bool cancels = false;
     bool is_alone = false;
     bool is_last = false;
-    std::string timeout = "5m";
+    Duration timeout = "5m";
 };
 
-using RosterAction = std::function<Exit(const RosterArguments&, const machine::Layout&, Span)>;
+using RosterAction =
+    std::function<Result<void>(const RosterArguments&, const machine::Layout&, Span)>;
 
 Verb add_roster_verb(const Verb& server, const std::shared_ptr<RosterArguments>& arguments,
                      const char* name, const char* help, const RosterAction& act) {
     const Verb verb = server.add_verb(name, help);
     verb.add_option("--dir", arguments->dir, "directory of this server").show_default();
-    verb.runs([arguments, act] {
-        const auto timeout = duration_of("--timeout", arguments->timeout);
-        return timeout ? act(*arguments, home_at(arguments->dir), *timeout) : Exit::usage;
-    });
+    verb.runs(
+        [arguments, act] { return act(*arguments, home_at(arguments->dir), arguments->timeout); });
     return verb;
 }
 
-Exit list_verb(const RosterArguments& arguments, const machine::Layout& layout, Span) {
+Result<void> list_verb(const RosterArguments& arguments, const machine::Layout& layout, Span) {
     return list_servers(layout, arguments.format);
 }
 
-Exit remove_verb(const RosterArguments& arguments, const machine::Layout& layout, Span timeout) {
+Result<void> remove_verb(const RosterArguments& arguments, const machine::Layout& layout,
+                         Span timeout) {
     if (arguments.cancels) return cancel_removals(layout);
-    if (arguments.name.empty())
-        return fail(Exit::usage, "server remove: name the server to remove");
+    if (arguments.name.empty()) return bad_input("server remove: name the server to remove");
     return remove_server(layout, arguments.name, timeout);
 }
 
-Exit leave_verb(const RosterArguments& arguments, const machine::Layout& layout, Span timeout) {
+Result<void> leave_verb(const RosterArguments& arguments, const machine::Layout& layout,
+                        Span timeout) {
     return arguments.is_alone ? leave_alone(layout, timeout) : leave_cluster(layout, timeout);
 }
 
-Exit uninstall_verb(const RosterArguments& arguments, const machine::Layout& layout, Span timeout) {
+Result<void> uninstall_verb(const RosterArguments& arguments, const machine::Layout& layout,
+                            Span timeout) {
     const Leaving leaving = arguments.is_alone  ? Leaving::alone
                             : arguments.is_last ? Leaving::as_the_last
                                                 : Leaving::with_the_others;
     return uninstall_server(layout, leaving, timeout);
 }
 
-Exit give_up_verb(const RosterArguments& arguments, const machine::Layout& layout, Span) {
+Result<void> give_up_verb(const RosterArguments& arguments, const machine::Layout& layout, Span) {
     return give_up_servers(layout, arguments.names);
 }
 
-Exit tune_verb(const RosterArguments&, const machine::Layout& layout, Span timeout) {
-    if (auto owned = must_own(layout); !owned) return fail(Exit::usage, owned.error());
+Result<void> tune_verb(const RosterArguments&, const machine::Layout& layout, Span timeout) {
+    QUORATE_TRY(must_own(layout));
     return tune_for_slow_disks(layout, timeout);
 }
 
@@ -105,14 +106,14 @@ void add_service_verbs(const Verb& server) {
 
     const Verb unit = server.add_verb("unit", "prints the systemd unit that install writes");
     unit.add_option("--dir", arguments->dir, "directory of this server").show_default();
-    unit.runs([arguments] {
+    unit.runs([arguments]() -> Result<void> {
         const std::filesystem::path program = installed_program();
         const std::filesystem::path dir = home_at(arguments->dir).root();
         std::cout << unit_text(program, dir) << std::flush;
         for (const auto& path : {program, dir})
             if (const auto usable = check_service_can_use(path); !usable)
                 warn(text_of(usable.error()));
-        return Exit::ok;
+        return {};
     });
 }
 

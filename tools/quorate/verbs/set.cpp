@@ -24,7 +24,7 @@ struct SetArguments {
     std::string dir = default_dir();
     std::vector<std::string> set;
     std::vector<std::string> unset;
-    std::string timeout = "5m";
+    Duration timeout = "5m";
 };
 
 bool is_backup_key(const std::string& key) { return key.starts_with("backup_"); }
@@ -40,19 +40,18 @@ Bytes quota_in(const machine::Setup& setup) {
     return agent::quota_in_force(agent::extra_arguments_of(setup.choices));
 }
 
-Exit list_settings(const machine::Layout& layout) {
-    const auto setup = kept_setup(layout);
-    if (!setup) return fail(Exit::failed, setup.error());
+Result<void> list_settings(const machine::Layout& layout) {
+    const auto setup = QUORATE_TRY(kept_setup(layout));
     const machine::Assignments defaults = values_by_key({});
     std::vector<std::vector<std::string>> rows = {{"KEY", "FROM", "VALUE"}};
-    for (const auto& [key, value, meaning] : agent::keys_of(setup->choices)) {
+    for (const auto& [key, value, meaning] : agent::keys_of(setup.choices)) {
         if (is_backup_key(key)) continue;
-        const char* from = setup->assigned.contains(key) ? "set"
-                           : value == defaults.at(key)   ? "default"
-                                                         : "quorate.yaml";
+        const char* from = setup.assigned.contains(key) ? "set"
+                           : value == defaults.at(key)  ? "default"
+                                                        : "quorate.yaml";
         rows.push_back({key, from, value.empty() ? "none" : value});
         if (key != "quota" || !value.empty()) continue;
-        const Bytes quota = quota_in(*setup);
+        const Bytes quota = quota_in(setup);
         if (quota != quota_in({})) rows.back()[1] = "etcd_arguments";
         if (quota.value != std::numeric_limits<std::uint64_t>::max())
             rows.back()[2] = to_text(quota);
@@ -61,7 +60,7 @@ Exit list_settings(const machine::Layout& layout) {
     if (const auto rollout = unfinished_rollout(layout))
         std::cout << "not included, since it is unfinished: " << rollout->title << "\n";
     std::cout << std::flush;
-    return Exit::ok;
+    return {};
 }
 
 // The same change as flags of `quorate up`.
@@ -154,39 +153,32 @@ std::string title_of_change(const machine::SetupChange& change) {
     return title;
 }
 
-Exit set_settings(const SetArguments& arguments) {
-    const auto timeout = duration_of("--timeout", arguments.timeout);
-    if (!timeout) return Exit::usage;
+Result<void> set_settings(const SetArguments& arguments) {
     const machine::Layout layout = home_at(arguments.dir);
-    if (auto machine = must_not_be_in_a_pod(layout, set_with_helm); !machine)
-        return fail(Exit::usage, machine.error());
-    if (auto home = must_be_home(layout); !home) return fail(Exit::usage, home.error());
+    QUORATE_TRY(must_not_be_in_a_pod(layout, set_with_helm));
+    QUORATE_TRY(must_be_home(layout));
     if (arguments.set.empty() && arguments.unset.empty()) return list_settings(layout);
-    if (auto owned = must_own(layout); !owned) return fail(Exit::usage, owned.error());
-    const auto change = setup_change_of(arguments, layout);
-    if (!change) return fail(Exit::usage, change.error());
-    if (is_server(layout))
-        if (auto runs = must_run(layout); !runs) return not_running(runs.error());
+    QUORATE_TRY(must_own(layout));
+    const auto change = QUORATE_TRY(as_input(setup_change_of(arguments, layout)));
+    if (is_server(layout)) QUORATE_TRY(must_run(layout));
     if (!running_up(layout))
-        return fail(Exit::unreachable,
-                    "the cluster is not running, so nothing was changed; start it with the new "
-                    "settings: quorate up" +
-                        flags_of_up(arguments) + in_dir(layout));
+        return failure_of(
+            FailureCause::unreachable,
+            "the cluster is not running, so nothing was changed; start it with the new "
+            "settings: quorate up" +
+                flags_of_up(arguments) + in_dir(layout));
     // Read first: the kept Setup is final only while no rollout runs.
     const bool is_rolling = unfinished_rollout(layout).has_value();
-    const auto before = kept_setup(layout);
-    if (!before) return fail(Exit::failed, before.error());
-    const auto after = check_change(arguments, layout, *before, *change);
-    if (!after) return fail(Exit::usage, after.error());
-    const std::string title = title_of_change(*change);
+    const auto before = QUORATE_TRY(kept_setup(layout));
+    const auto after = QUORATE_TRY(as_input(check_change(arguments, layout, before, change)));
+    const std::string title = title_of_change(change);
     const auto target = machine_remote(layout);
-    if (is_rolling || needs_restart(before->choices, after->choices))
-        return roll_out(*target, {new_operation_id(), title, *change}, *timeout);
-    if (auto changed = change_without_restart(*target, *change); !changed)
-        return fail(Exit::failed, changed.error());
-    std::cout << title << (after->choices == before->choices ? ": unchanged" : ": done")
+    if (is_rolling || needs_restart(before.choices, after.choices))
+        return roll_out(*target, {new_operation_id(), title, change}, arguments.timeout);
+    QUORATE_TRY(change_without_restart(*target, change));
+    std::cout << title << (after.choices == before.choices ? ": unchanged" : ": done")
               << "; no replica needs a restart" << std::endl;
-    return Exit::ok;
+    return {};
 }
 
 }  // namespace

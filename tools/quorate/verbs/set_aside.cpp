@@ -28,7 +28,7 @@ struct SetAsideArguments {
     std::string dir = default_dir();
     std::string output = "text";
     std::optional<std::uint32_t> replica;
-    std::optional<std::string> older_than;
+    Duration older_than;
     std::vector<std::string> names;
     bool force = false;
 };
@@ -40,15 +40,13 @@ struct KeptOnReplica {
 using AllKept = std::vector<KeptOnReplica>;
 
 // What the selected volumes keep, each entry with its replica.
-tl::expected<AllKept, Exit> kept_of(const SetAsideArguments& arguments, const LocalRemote& target) {
-    if (auto home = must_be_home(target.layout()); !home)
-        return tl::unexpected(fail(Exit::usage, home.error()));
+Result<AllKept> kept_of(const SetAsideArguments& arguments, const LocalRemote& target) {
+    QUORATE_TRY(must_be_home(target.layout()));
     AllKept all;
     for (const auto& [replica, name] : target.replicas()) {
         if (arguments.replica && *arguments.replica != replica.value) continue;
-        const auto kept = target.purge_set_aside(replica, {});
-        if (!kept) return tl::unexpected(fail(Exit::failed, kept.error()));
-        for (const agent::KeptFolder& one : *kept)
+        const auto kept = QUORATE_TRY(target.purge_set_aside(replica, {}));
+        for (const agent::KeptFolder& one : kept)
             all.push_back({replica, one});
     }
     return all;
@@ -70,26 +68,24 @@ Json kept_as_json(const AllKept& kept) {
     return list;
 }
 
-Exit list_kept(const SetAsideArguments& arguments) {
+Result<void> list_kept(const SetAsideArguments& arguments) {
     const auto target = local_remote(arguments.dir);
     const machine::Layout& layout = target->layout();
-    const auto kept =
-        servers::is_marked_as_removed(layout) ? AllKept{} : kept_of(arguments, *target);
-    if (!kept) return kept.error();
+    const auto kept = QUORATE_TRY(
+        servers::is_marked_as_removed(layout) ? AllKept{} : kept_of(arguments, *target));
     const std::filesystem::path former = servers::former_servers(layout);
-    const auto names = names_in(former);
-    if (!names) return fail(Exit::failed, names.error());
+    const auto names = QUORATE_TRY(names_in(former));
     if (arguments.output == "json")
-        std::cout << json_lines(kept_as_json(*kept)) << std::endl;
-    else if (!kept->empty())
-        std::cout << render_kept(*kept) << std::flush;
-    else if (names->empty())
+        std::cout << json_lines(kept_as_json(kept)) << std::endl;
+    else if (!kept.empty())
+        std::cout << render_kept(kept) << std::flush;
+    else if (names.empty())
         std::cout << "nothing is set aside" << std::endl;
-    for (const std::string& name : *names)
+    for (const std::string& name : names)
         warn((former / name).string() +
              ": has the data and the keys of a former server; delete it by hand when you no "
              "longer need it");
-    return Exit::ok;
+    return {};
 }
 
 bool has_name(const KeptOnReplica& one, const std::string& name) {
@@ -98,19 +94,14 @@ bool has_name(const KeptOnReplica& one, const std::string& name) {
 }
 
 // An unknown name is an error before anything is deleted.
-tl::expected<AllKept, Exit> chosen(const SetAsideArguments& arguments, const AllKept& kept) {
+Result<AllKept> chosen(const SetAsideArguments& arguments, const AllKept& kept) {
     Instant before = Instant{INT64_MAX};
-    if (arguments.older_than) {
-        const auto age = duration_of("--older-than", *arguments.older_than);
-        if (!age) return tl::unexpected(Exit::usage);
-        before = clock::wall() - *age;
-    }
+    if (arguments.older_than.is_given()) before = clock::wall() - arguments.older_than;
     for (const std::string& name : arguments.names)
         if (std::none_of(kept.begin(), kept.end(),
                          [&](const KeptOnReplica& one) { return has_name(one, name); }))
-            return tl::unexpected(
-                fail(Exit::usage,
-                     name + ": no set-aside data has this name; see quorate set-aside list"));
+            return bad_input(name +
+                             ": no set-aside data has this name; see quorate set-aside list");
     AllKept all;
     for (const KeptOnReplica& one : kept) {
         const bool named =
@@ -126,36 +117,33 @@ bool quorum_serves(Remote& target) {
     return status && std::ranges::any_of(status->members, agent::serves_quorate);
 }
 
-Exit purge_kept(const SetAsideArguments& arguments) {
-    if (arguments.names.empty() && !arguments.older_than)
-        return fail(
-            Exit::usage,
+Result<void> purge_kept(const SetAsideArguments& arguments) {
+    if (arguments.names.empty() && !arguments.older_than.is_given())
+        return bad_input(
             "set-aside purge: specify the folders, or use --older-than 7d (0s deletes all)");
     const auto target = local_remote(arguments.dir);
-    const auto kept = kept_of(arguments, *target);
-    if (!kept) return kept.error();
-    const auto doomed = chosen(arguments, *kept);
-    if (!doomed) return doomed.error();
-    if (doomed->empty()) {
+    const auto kept = QUORATE_TRY(kept_of(arguments, *target));
+    const auto doomed = QUORATE_TRY(chosen(arguments, kept));
+    if (doomed.empty()) {
         std::cout << "nothing to delete" << std::endl;
-        return Exit::ok;
+        return {};
     }
     const bool forced = arguments.force && !arguments.names.empty();
     if (!forced && !quorum_serves(*target))
-        return fail(Exit::refused,
-                    "the cluster has no quorum, and this may be the last copy of acknowledged "
-                    "writes; bring the members back first, or specify the folders and add --force");
-    std::cout << "deletes\n" << render_kept(*doomed) << std::flush;
+        return failure_of(
+            FailureCause::refusal,
+            "the cluster has no quorum, and this may be the last copy of acknowledged "
+            "writes; bring the members back first, or specify the folders and add --force");
+    std::cout << "deletes\n" << render_kept(doomed) << std::flush;
     for (const auto& [replica, name] : target->replicas()) {
         Folders folders;
-        for (const KeptOnReplica& one : *doomed)
+        for (const KeptOnReplica& one : doomed)
             if (one.replica == replica) folders.emplace_back(one.kept.folder);
         if (folders.empty()) continue;
-        if (const auto left = target->purge_set_aside(replica, folders); !left)
-            return fail(Exit::failed, left.error());
+        QUORATE_TRY(target->purge_set_aside(replica, folders));
     }
     std::cout << "done" << std::endl;
-    return Exit::ok;
+    return {};
 }
 
 }  // namespace

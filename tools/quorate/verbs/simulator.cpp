@@ -15,7 +15,7 @@ namespace {
 constexpr const char* simulator = "quorate-sim";
 
 // Returns only when the simulator cannot be run.
-Exit simulate(std::vector<std::string> words) {
+Result<void> simulate(std::vector<std::string> words) {
     words.insert(words.begin(), simulator);
     std::vector<char*> arguments;
     for (std::string& word : words)
@@ -25,11 +25,11 @@ Exit simulate(std::vector<std::string> words) {
     ::execv(beside.c_str(), arguments.data());
     if (errno == ENOENT) ::execvp(simulator, arguments.data());
     if (errno != ENOENT)
-        return fail(Exit::failed, std::string(simulator) +
-                                      ": cannot be run: " + std::generic_category().message(errno));
-    return fail(Exit::usage, beside.string() +
-                                 ": the simulator is not installed here or in PATH; install the "
-                                 "package quorate-sim, or use tools/sim in a checkout");
+        return failure_of(FailureCause::other, std::string(simulator) + ": cannot be run: " +
+                                                   std::generic_category().message(errno));
+    return bad_input(beside.string() +
+                     ": the simulator is not installed here or in PATH; install the "
+                     "package quorate-sim, or use tools/sim in a checkout");
 }
 
 }  // namespace

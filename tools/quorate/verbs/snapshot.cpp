@@ -116,43 +116,40 @@ std::string render(const backup::Listed& listed, bool is_verbose) {
                      "LAST SAVED includes the changes after a snapshot. For more, add --verbose.\n";
 }
 
-Exit list(const SnapshotArguments& arguments) {
-    auto store = store::open_store(arguments.store);
-    if (!store) return fail(Exit::usage, store.error());
-    const auto listed = backup::list_snapshots(**store);
-    if (!listed) return fail(Exit::failed, listed.error());
-    for (const Failure& one : listed->damaged)
+Result<void> list(const SnapshotArguments& arguments) {
+    auto store = QUORATE_TRY(as_input(store::open_store(arguments.store)));
+    const auto listed = QUORATE_TRY(backup::list_snapshots(*store));
+    for (const Failure& one : listed.damaged)
         warn(text_of(one));
     if (arguments.output == "json") {
         Json json = Json::array();
-        for (const Manifest& one : listed->snapshots) {
+        for (const Manifest& one : listed.snapshots) {
             json.push_back(parse_json(backup::to_json(one)));
-            if (const Instant at = backup::drilled_at(listed->objects, one.name); at != Instant{})
+            if (const Instant at = backup::drilled_at(listed.objects, one.name); at != Instant{})
                 json.back()["drilled_at_us"] = at.us;
         }
         std::cout << json_lines(json) << std::endl;
-    } else if (listed->snapshots.empty()) {
+    } else if (listed.snapshots.empty()) {
         std::cout << "no snapshots found" << std::endl;
     } else {
-        std::cout << render(*listed, arguments.is_verbose) << std::flush;
+        std::cout << render(listed, arguments.is_verbose) << std::flush;
     }
-    return Exit::ok;
+    return {};
 }
 
 // The snapshot of the state that `source` means.
-tl::expected<Manifest, Exit> chosen(store::ObjectStore& store, const Source& source) {
-    const auto listed = backup::list_snapshots(store);
-    if (!listed) return tl::unexpected(fail(Exit::failed, listed.error()));
+Result<Manifest> chosen(store::ObjectStore& store, const Source& source) {
+    const auto listed = QUORATE_TRY(backup::list_snapshots(store));
     Source newest = source;
     newest.moment = {};
-    const auto point = find_in_store(store, *listed, newest);
-    for (const Failure& one : listed->damaged) {
-        if (!point && (listed->snapshots.empty() ||
+    const auto point = find_in_store(store, listed, newest);
+    for (const Failure& one : listed.damaged) {
+        if (!point && (listed.snapshots.empty() ||
                        (!source.name.empty() && one.where.starts_with(source.name))))
-            return tl::unexpected(fail(Exit::snapshot, one));
+            return failure_of(FailureCause::snapshot, one);
         if (source.name.empty()) warn(text_of(one));
     }
-    if (!point) return tl::unexpected(fail(Exit::usage, point.error()));
+    if (!point) return failure_of(FailureCause::input, point.error());
     return point->snapshot;
 }
 
@@ -162,114 +159,100 @@ Source source_of(const SnapshotArguments& arguments) {
     return source;
 }
 
-Exit print(const std::filesystem::path& file) {
+Result<void> print(const std::filesystem::path& file) {
     std::ostream out(unfiltered(std::cout));
     out << std::ifstream(file, std::ios::binary).rdbuf() << std::flush;
-    return out ? Exit::ok : fail(Exit::failed, "cannot write to stdout");
+    if (!out) return failure_of(FailureCause::other, "cannot write to stdout");
+    return {};
 }
 
-Exit get(const SnapshotArguments& arguments) {
+Result<void> get(const SnapshotArguments& arguments) {
     const bool prints = arguments.to == "-";
     std::error_code error;
     const Scratch copy(scratch_path(std::filesystem::temp_directory_path(error), "snapshot"));
     const std::filesystem::path to = prints ? copy.path() : std::filesystem::path(arguments.to);
     Source source = source_of(arguments);
     source.workplace = std::filesystem::absolute(to).parent_path();
-    const auto moment = moment_of(arguments.moment);
-    if (!moment) return fail(Exit::usage, moment.error());
-    source.moment = *moment;
-    auto store = store::open_store(arguments.store);
-    if (!store) return fail(Exit::usage, store.error());
-    if (const auto one = chosen(**store, source); !one) return one.error();
-    if (auto found = check_source(source, warn); !found) return fail(Exit::usage, found.error());
+    source.moment = QUORATE_TRY(moment_of(arguments.moment));
+    auto store = QUORATE_TRY(as_input(store::open_store(arguments.store)));
+    QUORATE_TRY(chosen(*store, source));
+    QUORATE_TRY(as_input(check_source(source, warn)));
     if (parse_utc(arguments.to))
-        return fail(Exit::usage,
-                    "--to " + arguments.to +
-                        ": looks like a time; use --at for the time and --to for the output file");
-    if (present(to)) return fail(Exit::usage, arguments.to + ": already exists");
+        return bad_input("--to " + arguments.to +
+                         ": looks like a time; use --at for the time and --to for the output file");
+    if (present(to)) return bad_input(arguments.to + ": already exists");
     const auto got = fetch_source(source, to, warn);
     if (!got) return unusable(got.error());
     if (auto agreed = check_consent(got->losses, arguments.give_up, arguments.store); !agreed) {
         std::filesystem::remove(to, error);
-        return fail(Exit::refused, agreed.error());
+        return agreed;
     }
     if (prints) return print(to);
     const auto file = std::filesystem::absolute(to);
     for (const auto& path : {file, file.parent_path()})
-        if (auto synced = sync(path); !synced) return fail(Exit::failed, synced.error());
+        QUORATE_TRY(sync(path));
     std::cout << got->title << ": written to " << arguments.to
               << "; to create a cluster from it: quorate up --from " << arguments.to
               << "; without Quorate: etcdutl snapshot restore " << arguments.to
               << " (up to etcd 3.5, use etcdctl)" << std::endl;
-    return Exit::ok;
+    return {};
 }
 
-Exit verify(const SnapshotArguments& arguments) {
-    auto store = store::open_store(arguments.store);
-    if (!store) return fail(Exit::usage, store.error());
-    const auto etcd = process::find_etcd(arguments.etcd);
-    if (!etcd) return fail(Exit::usage, etcd.error());
-    if (auto tool = agent::restore_tool(etcd->path, etcd->version); !tool)
-        return fail(Exit::usage, tool.error());
-    const auto one = chosen(**store, source_of(arguments));
-    if (!one) return one.error();
+Result<void> verify(const SnapshotArguments& arguments) {
+    auto store = QUORATE_TRY(as_input(store::open_store(arguments.store)));
+    const auto etcd = QUORATE_TRY(as_input(process::find_etcd(arguments.etcd)));
+    QUORATE_TRY(as_input(agent::restore_tool(etcd.path, etcd.version)));
+    const auto one = QUORATE_TRY(chosen(*store, source_of(arguments)));
     std::error_code error;
     const auto workplace = std::filesystem::temp_directory_path(error);
     const auto served = agent::verify_snapshot(
-        **store, *one, {etcd->path, etcd->version, workplace, arguments.source.private_key});
+        *store, one, {etcd.path, etcd.version, workplace, arguments.source.private_key});
     if (!served) return unusable(served.error());
-    std::cout << one->name << ": etcd " << to_text(etcd->version) << " restored it and served "
+    std::cout << one.name << ": etcd " << to_text(etcd.version) << " restored it and served "
               << render_keys(served->keys) << " at revision " << served->revision.value
               << std::endl;
-    return Exit::ok;
+    return {};
 }
 
-Exit erase(const SnapshotArguments& arguments) {
-    auto store = store::open_store(arguments.store);
-    if (!store) return fail(Exit::usage, store.error());
-    const auto objects = (*store)->objects();
-    if (!objects) return fail(Exit::failed, objects.error());
+Result<void> erase(const SnapshotArguments& arguments) {
+    auto store = QUORATE_TRY(as_input(store::open_store(arguments.store)));
+    const auto objects = QUORATE_TRY(store->objects());
     for (const std::string& name : arguments.names)
-        if (std::none_of(objects->begin(), objects->end(), [&](const store::Object& object) {
+        if (std::none_of(objects.begin(), objects.end(), [&](const store::Object& object) {
                 return object.name == backup::manifest_object(name);
             }))
-            return fail(Exit::usage, name + ": no such snapshot; see quorate snapshot list");
+            return bad_input(name + ": no such snapshot; see quorate snapshot list");
     for (const std::string& name : arguments.names) {
-        if (auto gone = backup::delete_snapshot(**store, *objects, name); !gone)
-            return fail(Exit::failed, gone.error());
+        QUORATE_TRY(backup::delete_snapshot(*store, objects, name));
         std::cout << "deleted snapshot " << name << " and the changes after it" << std::endl;
     }
-    return Exit::ok;
+    return {};
 }
 
-Exit prune(const SnapshotArguments& arguments) {
+Result<void> prune(const SnapshotArguments& arguments) {
     const auto keep = backup::parse_retention(arguments.keep);
-    if (!keep) return fail(Exit::usage, "--keep: " + text_of(keep.error()));
-    auto store = store::open_store(arguments.store);
-    if (!store) return fail(Exit::usage, store.error());
-    const auto listed = backup::list_snapshots(**store);
-    if (!listed) return fail(Exit::failed, listed.error());
-    const backup::Surplus surplus = find_surplus(*listed, {*keep, clock::wall()}, warn);
+    if (!keep) return bad_input("--keep: " + text_of(keep.error()));
+    auto store = QUORATE_TRY(as_input(store::open_store(arguments.store)));
+    const auto listed = QUORATE_TRY(backup::list_snapshots(*store));
+    const backup::Surplus surplus = find_surplus(listed, {*keep, clock::wall()}, warn);
     std::cout << render_surplus(surplus);
     const std::size_t count = surplus.count();
     if (!arguments.yes) {
         std::cout << (count == 0 ? "nothing to delete" : "nothing was deleted; add --yes to delete")
                   << std::endl;
-        return Exit::ok;
+        return {};
     }
-    if (auto gone = delete_surplus(**store, *listed, surplus, warn); !gone)
-        return fail(Exit::failed, gone.error());
+    QUORATE_TRY(delete_surplus(*store, listed, surplus, warn));
     std::cout << "deleted " << count << std::endl;
-    return Exit::ok;
+    return {};
 }
 
 // Proves the whole way before the first night.
-Exit check(const SnapshotArguments& arguments) {
-    auto store = store::open_store(arguments.store);
-    if (!store) return fail(Exit::usage, store.error());
-    if (auto works = store::check_store(**store); !works) return fail(Exit::failed, works.error());
+Result<void> check(const SnapshotArguments& arguments) {
+    auto store = QUORATE_TRY(as_input(store::open_store(arguments.store)));
+    QUORATE_TRY(store::check_store(*store));
     std::cout << "snapshots can be written, listed, read and deleted in this store" << std::endl;
-    return Exit::ok;
+    return {};
 }
 
 // The words of a verb that reads one snapshot.
@@ -291,14 +274,12 @@ void add_store_verbs(const Verb& verb, const std::shared_ptr<Locator>& locator) 
         locator->add_options_beside_paths(one);
         return one;
     };
-    const auto runs = [&](const Verb& one, Exit (*here)(const SnapshotArguments&),
+    const auto runs = [&](const Verb& one, Result<void> (*here)(const SnapshotArguments&),
                           const std::function<Words(const SnapshotArguments&)>& words) {
-        one.runs([arguments, locator, here, words] {
-            const auto store = arguments->store.empty() ? locator->own_store() : arguments->store;
-            if (!store) return store.error();
-            arguments->store = *store;
-            const auto there = locator->run_at_store(words(*arguments));
-            return there ? *there : here(*arguments);
+        one.runs([arguments, locator, here, words]() -> Result<void> {
+            if (arguments->store.empty()) arguments->store = QUORATE_TRY(locator->own_store());
+            if (QUORATE_TRY(locator->run_at_store(words(*arguments)))) return {};
+            return here(*arguments);
         });
     };
     const Verb listed = add("list", "lists the snapshots of each timeline");

@@ -54,70 +54,61 @@ void add_new_snapshot(const Verb& verb, CreateArguments& arguments) {
 
 // `workplace`: a directory with room for the whole database. `find`: is called when the store and
 // the rules are known to be right.
-Exit create_snapshot(const CreateArguments& arguments, const std::filesystem::path& workplace,
-                     const std::function<Result<ServingMember>()>& find) {
-    auto store = store::open_store(arguments.store);
-    if (!store) return fail(Exit::usage, store.error());
+Result<void> create_snapshot(const CreateArguments& arguments,
+                             const std::filesystem::path& workplace,
+                             const std::function<Result<ServingMember>()>& find) {
+    auto store = QUORATE_TRY(as_input(store::open_store(arguments.store)));
     warn_of_own_volume(arguments.store);
-    const auto keep = backup::retention_of(arguments.keep);
-    if (!keep) return fail(Exit::usage, keep.error());
-    const auto member = find();
-    if (!member)
-        return fail(member.error().kind == FailureKind::refused ? Exit::refused : Exit::unreachable,
-                    member.error());
-    const auto protection = protection_of(*member, arguments.public_keys);
-    if (!protection) return fail(Exit::usage, protection.error());
-    if (const auto& port = member->port) {
+    const auto keep = QUORATE_TRY(as_input(backup::retention_of(arguments.keep)));
+    const auto member = QUORATE_TRY(from_cluster(find()));
+    const auto protection = QUORATE_TRY(as_input(protection_of(member, arguments.public_keys)));
+    if (const auto& port = member.port) {
         const auto losses = loss_of_v2_keys(etcd::count_v2_keys(*port, seconds(30)));
-        if (auto agreed = check_consent(losses, arguments.give_up, port->url); !agreed)
-            return fail(Exit::refused, agreed.error());
+        QUORATE_TRY(check_consent(losses, arguments.give_up, port->url));
     }
     const Instant began = clock::since_boot();
-    const auto made = member->client ? backup::take_snapshot(*member->client, member->origin,
-                                                             **store, workplace, *protection)
-                                     : backup::take_snapshot(member->snapshot, member->origin,
-                                                             **store, *protection);
+    const auto made =
+        member.client
+            ? backup::take_snapshot(*member.client, member.origin, *store, workplace, protection)
+            : backup::take_snapshot(member.snapshot, member.origin, *store, protection);
     if (!made && made.error().where == "the store")
-        return fail(Exit::usage, arguments.store + ": " + made.error().what);
-    if (!made) return fail(Exit::failed, made.error());
+        return bad_input(arguments.store + ": " + made.error().what);
+    if (!made) return tl::unexpected(made.error());
     const backup::Manifest& taken = made->manifest;
-    if (auto tidy = tidy_after(taken, **store, *keep, warn); !tidy)
-        return fail(Exit::failed, tidy.error());
+    QUORATE_TRY(tidy_after(taken, *store, keep, warn));
     if (arguments.output == "json") {
         std::cout << backup::to_json(taken) << std::flush;
-        return Exit::ok;
+        return {};
     }
     const auto seconds_taken = static_cast<double>((clock::since_boot() - began).us) / 1e6;
     std::cout << taken.name << ": revision " << taken.content.revision.value << ", "
               << render_keys(taken.content.keys) << ", " << render_size(taken.size) << " from "
               << render_size(taken.db_size) << ", " << std::fixed << std::setprecision(1)
               << seconds_taken << " s, "
-              << (taken.proof ? "matches " + member->origin.member + " by hash"
-                              : "not compared with " + member->origin.member)
+              << (taken.proof ? "matches " + member.origin.member + " by hash"
+                              : "not compared with " + member.origin.member)
               << std::endl;
-    return Exit::ok;
+    return {};
 }
 
-Exit create_from_cluster(CreateArguments arguments) {
-    const auto backup = arguments.locator->backup_in(arguments.store);
-    if (!backup) return backup.error();
-    arguments.store = backup->store;
-    if (arguments.public_keys.empty()) arguments.public_keys = backup->encrypt_to;
+Result<void> create_from_cluster(CreateArguments arguments) {
+    const auto backup = QUORATE_TRY(arguments.locator->backup_in(arguments.store));
+    arguments.store = backup.store;
+    if (arguments.public_keys.empty()) arguments.public_keys = backup.encrypt_to;
     std::vector<std::string> words{"create", arguments.store, "--output", arguments.output};
     if (!arguments.keep.empty()) words.insert(words.end(), {"--keep", arguments.keep});
     for (const std::string& key : arguments.public_keys)
         words.insert(words.end(), {"--encrypt-to", key});
-    if (const auto exit = arguments.locator->run_at_store(words)) return *exit;
-    const auto target = find_remote(arguments, Needs::agents);
-    if (!target) return target.error();
+    if (QUORATE_TRY(arguments.locator->run_at_store(words))) return {};
+    const auto target = QUORATE_TRY(find_remote(arguments, Needs::agents));
     return create_snapshot(arguments, workplace_of(*target),
                            [&] { return target->member(MemberChoice::any); });
 }
 
-Exit create_from_any_etcd(const CreateArguments& arguments) {
+Result<void> create_from_any_etcd(const CreateArguments& arguments) {
     if (arguments.endpoint.empty() && arguments.data.empty()) return create_from_cluster(arguments);
     if (arguments.store.empty())
-        return fail(Exit::usage, "STORE: is missing; name one, such as file:///var/backups/etcd");
+        return bad_input("STORE: is missing; name one, such as file:///var/backups/etcd");
     std::error_code error;
     const std::filesystem::path workplace = std::filesystem::temp_directory_path(error);
     const Scratch scratch(scratch_path(workplace, "snapshot"));

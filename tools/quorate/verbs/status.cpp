@@ -11,12 +11,11 @@ void add_status(const Verb& program, NewLocator new_locator) {
         program.add_verb("status", "shows replicas, roles, readiness and the cluster's state");
     arguments->locator->add_options(verb);
     arguments->add_format(verb, Formats::of_status);
-    verb.runs([arguments] {
+    verb.runs([arguments]() -> Result<void> {
         if (arguments->format.is_live && !terminal_at(STDOUT_FILENO))
-            return fail(Exit::usage,
-                        "--watch: needs a terminal; in a script, use the command wait");
-        const auto target = find_remote(*arguments, Needs::agents);
-        return target ? target->print_status(arguments->format) : target.error();
+            return bad_input("--watch: needs a terminal; in a script, use the command wait");
+        const auto target = QUORATE_TRY(find_remote(*arguments, Needs::agents));
+        return target->print_status(arguments->format);
     });
 }
 

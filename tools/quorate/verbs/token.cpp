@@ -15,7 +15,7 @@ constexpr Span token_life_max = hours(24) * 365;
 
 struct TokenArguments {
     std::string dir = default_dir();
-    std::string ttl = "1h";
+    Duration ttl = "1h";
     std::string file;
 };
 
@@ -24,15 +24,13 @@ Result<void> must_have_token(const machine::Layout& layout) {
     return must_be_a_server(layout);
 }
 
-Exit create_token(const TokenArguments& arguments) {
-    const auto ttl = duration_of("--ttl", arguments.ttl);
-    if (!ttl) return Exit::usage;
-    if (*ttl < seconds(1) || *ttl > token_life_max)
-        return fail(Exit::usage, "--ttl: " + arguments.ttl + " is not from 1s to 365d");
+Result<void> create_token(const TokenArguments& arguments) {
+    if (arguments.ttl < seconds(1) || arguments.ttl > token_life_max)
+        return bad_input("--ttl: " + arguments.ttl.text + " is not from 1s to 365d");
     const machine::Layout layout = home_at(arguments.dir);
-    if (auto server = must_have_token(layout); !server) return fail(Exit::usage, server.error());
-    const auto printed = print_invitation(layout, *ttl);
-    return printed ? Exit::ok : fail(Exit::failed, printed.error());
+    QUORATE_TRY(must_have_token(layout));
+    QUORATE_TRY(print_invitation(layout, arguments.ttl));
+    return {};
 }
 
 Result<servers::Token> next_token(const TokenArguments& arguments, const machine::Layout& layout) {
@@ -45,17 +43,15 @@ Result<servers::Token> next_token(const TokenArguments& arguments, const machine
                    arguments.file);
 }
 
-Exit rotate_token(const TokenArguments& arguments) {
+Result<void> rotate_token(const TokenArguments& arguments) {
     const machine::Layout layout = home_at(arguments.dir);
-    const auto token = next_token(arguments, layout);
-    if (!token) return fail(Exit::usage, token.error());
+    const auto token = QUORATE_TRY(as_input(next_token(arguments, layout)));
     const ServerRemote target(layout);
-    const auto replaced = target.change_shared_files(
-        [&](const machine::Layout& files) { return replace_file(files.token(), token->text); });
-    if (!replaced) return target.print_failure(replaced.error());
+    QUORATE_TRY(from_cluster(target.change_shared_files(
+        [&](const machine::Layout& files) { return replace_file(files.token(), token.text); })));
     std::cout << "the new token is in " << layout.token().string()
               << " on every server; no earlier token admits a machine any more" << std::endl;
-    return Exit::ok;
+    return {};
 }
 
 }  // namespace

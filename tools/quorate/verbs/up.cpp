@@ -36,11 +36,10 @@ namespace {
 
 // Also without TLS in etcd, since agents authenticate each other by these certificates.
 Result<void> ensure_certificates(const std::filesystem::path& pki) {
-    if (auto made = pki::ensure_pki(pki, agent::loopback_names); !made) return made;
+    QUORATE_TRY(pki::ensure_pki(pki, agent::loopback_names));
     for (std::uint32_t i = 0; i < limits::replicas_max; ++i) {
         const std::string file = "agent-" + std::to_string(i);
-        auto made = pki::ensure_certificate(pki, file, peer::agent_name(Ordinal{i}));
-        if (!made) return made;
+        QUORATE_TRY(pki::ensure_certificate(pki, file, peer::agent_name(Ordinal{i})));
     }
     return pki::ensure_signing_key(pki / pki::signing_key_file);
 }
@@ -59,12 +58,11 @@ void keep_private(const machine::Layout& layout) {
 Result<void> settle(const UpPlan& plan) {
     const machine::Layout& layout = plan.layout;
     keep_private(layout);
-    if (auto sockets = machine::ensure_socket_directory(layout); !sockets) return sockets;
-    if (auto pki = ensure_certificates(layout.pki()); !pki) return pki;
-    if (auto saved = save_backup(layout, plan.backup); !saved) return saved;
-    if (auto written = machine::write_setup(layout.setup(), plan.setup); !written) return written;
-    if (auto written = machine::write_desired(layout.desired(), plan.desired); !written)
-        return written;
+    QUORATE_TRY(machine::ensure_socket_directory(layout));
+    QUORATE_TRY(ensure_certificates(layout.pki()));
+    QUORATE_TRY(save_backup(layout, plan.backup));
+    QUORATE_TRY(machine::write_setup(layout.setup(), plan.setup));
+    QUORATE_TRY(machine::write_desired(layout.desired(), plan.desired));
     return write_client_env(layout, plan.setup, plan.desired.replicas);
 }
 
@@ -136,7 +134,7 @@ Result<void> check_all_ports(const UpPlan& plan, PortClaims& claims) {
     for (std::uint32_t i = 0; replicas > 0 && i < limits::replicas_max; ++i)
         if ((i < replicas || is_still_member(plan.layout, Ordinal{i})) &&
             !process::running_process(plan.layout.etcd_pid(Ordinal{i})))
-            if (auto free = check_ports_of(plan.setup, Ordinal{i}, &claims); !free) return free;
+            QUORATE_TRY(check_ports_of(plan.setup, Ordinal{i}, &claims));
     return {};
 }
 
@@ -168,8 +166,8 @@ void print_kept_settings(const UpArguments& arguments, const machine::Assignment
 }
 
 // `undo`: deletes what this command has created; empty if the directory held something before.
-Exit settle_with_snapshot(const UpArguments& arguments, const UpPlan& plan,
-                          const std::function<void()>& undo) {
+Result<void> settle_with_snapshot(const UpArguments& arguments, const UpPlan& plan,
+                                  const std::function<void()>& undo) {
     const machine::Layout& layout = plan.layout;
     // Until a restore has succeeded, no later `up` may begin with an empty cluster. That later one
     // must also know that the CA is not the one that clients have.
@@ -177,13 +175,13 @@ Exit settle_with_snapshot(const UpArguments& arguments, const UpPlan& plan,
     auto written = announce_beginning(layout);
     if (written && !present(layout.pki() / "ca.crt")) written = replace_file(new_ca, "");
     if (written) written = settle(plan);
-    if (!written) return fail(Exit::failed, written.error());
+    if (!written) return written;
     std::error_code error;
     const auto name = stage_beginning(layout, source_of_from(arguments, layout), warn);
     if (name) {
         std::cout << "starting with the data from " << *name << std::endl;
         print_what_was_not_restored(plan, arguments.from, std::filesystem::remove(new_ca, error));
-        return Exit::ok;
+        return {};
     }
     if (undo && lacks_consent(name.error())) {
         // All in the directory is of this command, which is to change nothing.
@@ -200,10 +198,9 @@ Exit settle_with_snapshot(const UpArguments& arguments, const UpPlan& plan,
     return unusable(name.error());
 }
 
-Exit settle_without_snapshot(const UpArguments& arguments, const UpPlan& plan) {
-    auto settled = settle(plan);
-    if (settled) settled = settle_earlier_beginning(arguments, plan.layout);
-    return settled ? Exit::ok : fail(Exit::failed, settled.error());
+Result<void> settle_without_snapshot(const UpArguments& arguments, const UpPlan& plan) {
+    QUORATE_TRY(settle(plan));
+    return settle_earlier_beginning(arguments, plan.layout);
 }
 
 void print_remarks(const UpArguments& arguments, const UpPlan& plan) {
@@ -217,38 +214,37 @@ void print_remarks(const UpArguments& arguments, const UpPlan& plan) {
                   << "; to cancel it: quorate abort" << in_dir(plan.layout) << std::endl;
 }
 
-Exit up(const UpArguments& arguments) {
+Result<void> up(const UpArguments& arguments) {
     // A reader that ends early, such as `head`, must neither prevent nor end the cluster.
     ::signal(SIGPIPE, SIG_IGN);
     const auto plan = plan_up(arguments);
-    if (!plan) return fail(exit_of(plan.error(), Exit::usage), plan.error());
+    if (!plan)
+        return failure_of(
+            lacks_consent(plan.error()) ? FailureCause::needs_consent : FailureCause::input,
+            plan.error());
     const machine::Layout& layout = plan->layout;
     std::error_code error;
     const bool was_empty =
         !present(layout.root()) || std::filesystem::is_empty(layout.root(), error);
     std::function<void()> undo;
-    if (auto made = make_cluster_folder(layout, undo); !made)
-        return fail(Exit::usage, made.error());
-    const auto held = lock_for_up(layout);
-    if (!held) return fail(Exit::usage, held.error());
-    note_pid(*held);  // at once: `down` would signal the pid of an earlier run
-    if (auto ended = settle_leftovers(arguments, *plan); !ended)
-        return fail(Exit::failed, ended.error());
+    QUORATE_TRY(as_input(make_cluster_folder(layout, undo)));
+    const auto held = QUORATE_TRY(as_input(lock_for_up(layout)));
+    note_pid(held);  // at once: `down` would signal the pid of an earlier run
+    QUORATE_TRY(settle_leftovers(arguments, *plan));
     PortClaims claims;
     if (auto free = check_all_ports(*plan, claims); !free) {
         undo();
-        return fail(Exit::usage, free.error());
+        return as_input(free);
     }
-    const Exit settled = arguments.from.place.empty()
-                             ? settle_without_snapshot(arguments, *plan)
-                             : settle_with_snapshot(arguments, *plan, was_empty ? undo : nullptr);
-    if (settled != Exit::ok) return settled;
+    QUORATE_TRY(arguments.from.place.empty()
+                    ? settle_without_snapshot(arguments, *plan)
+                    : settle_with_snapshot(arguments, *plan, was_empty ? undo : nullptr));
     print_remarks(arguments, *plan);
     machine::block_signals();
-    const Exit exit =
-        arguments.detach ? supervise_detached(*plan, *held) : supervise_attached(*plan);
+    const Result<void> ended =
+        arguments.detach ? supervise_detached(*plan, held) : supervise_attached(*plan);
     std::cout.clear();  // the result of this verb is the cluster, not its output
-    return exit;
+    return ended;
 }
 
 }  // namespace

@@ -27,7 +27,7 @@ struct UpgradeArguments {
     std::vector<std::string> through;
     std::optional<std::uint32_t> replica;
     bool only_plans = false;
-    std::string timeout = "5m";
+    Duration timeout = "5m";
 };
 
 // One run of `quorate upgrade` on a machine or a server.
@@ -36,10 +36,10 @@ class Upgrade {
     Upgrade(const UpgradeArguments& arguments, MachineRemote& target, Span timeout)
         : arguments_(arguments), target_(target), timeout_(timeout) {}
 
-    Exit run() {
-        if (auto found = find_binaries(); !found) return fail(Exit::usage, found.error());
+    Result<void> run() {
+        QUORATE_TRY(as_input(find_binaries()));
         if (arguments_.etcd.empty() || arguments_.replica) return restart_once();
-        if (const auto exit = watch_earlier_step()) return *exit;
+        if (QUORATE_TRY(watch_earlier_step())) return {};
         const auto status = target_.status();
         const std::vector<Version> running =
             status ? running_releases(*status) : std::vector<Version>();
@@ -51,15 +51,14 @@ class Upgrade {
         for (const EtcdBinary& etcd : binaries_)
             available.push_back(etcd.version);
         const UpgradePath path = upgrade_path(running, wanted().version, available);
-        if (path.steps.empty()) return fail(Exit::usage, path.refusal + "; nothing was changed");
+        if (path.steps.empty()) return bad_input(path.refusal + "; nothing was changed");
         for (const Version step : path.steps)
-            if (auto fits = try_arguments(binary_of(step), etcd_arguments_); !fits)
-                return fail(Exit::usage, fits.error());
+            QUORATE_TRY(as_input(try_arguments(binary_of(step), etcd_arguments_)));
         print_plan(path);
         if (std::ranges::max(running) < Version{3, 5, 0} && wanted().version >= Version{3, 5, 0})
             std::cout << "only a backup leads back to 3.4; to take one: "
                       << target_.command("snapshot create", " STORE") << std::endl;
-        return arguments_.only_plans ? Exit::ok : follow(path);
+        return arguments_.only_plans ? Result<void>() : follow(path);
     }
 
   private:
@@ -102,32 +101,31 @@ class Upgrade {
         return request;
     }
 
-    Exit restart_once() {
+    Result<void> restart_once() {
         const RolloutRequest request = request_for(wanted(), false);
         if (!arguments_.only_plans) return roll_out(target_, request, timeout_);
         std::cout << "step 1 of 1: " << request.title << std::endl;
-        return Exit::ok;
+        return {};
     }
 
     // A downgrade that was interrupted before its first restart is taken back, too.
-    Exit leave_as_it_is() {
+    Result<void> leave_as_it_is() {
         if (!arguments_.only_plans) cancel_downgrade(target_, wanted().version);
         std::cout << "every replica runs etcd " << to_text(wanted().version)
                   << "; no replica needs a restart" << std::endl;
-        return Exit::ok;
+        return {};
     }
 
-    // The step of a command that has ended goes on by itself. nullopt: there is more to do.
-    std::optional<Exit> watch_earlier_step() {
+    // The step of a command that has ended goes on by itself. False: there is more to do.
+    Result<bool> watch_earlier_step() {
         const auto running = unfinished_rollout(target_.layout());
-        if (!running || running->stage == OperationStage::reverting) return std::nullopt;
+        if (!running || running->stage == OperationStage::reverting) return false;
         const auto change = read_generation(target_.layout(), running->id);
         if (arguments_.only_plans || !change || change->only ||
             std::ranges::count(binaries_, change->etcd, &EtcdBinary::path) == 0)
             return refuse_beside(target_, *running);
-        const Exit exit = watch_operation(target_, running->id, timeout_);
-        if (exit != Exit::ok || change->etcd == wanted().path) return exit;
-        return std::nullopt;
+        QUORATE_TRY(watch_operation(target_, running->id, timeout_));
+        return change->etcd == wanted().path;
     }
 
     void print_plan(const UpgradePath& path) const {
@@ -147,21 +145,23 @@ class Upgrade {
                 << std::endl;
     }
 
-    Exit follow(UpgradePath path) {
+    Result<void> follow(UpgradePath path) {
         for (; !path.steps.empty(); path.steps.erase(path.steps.begin())) {
-            const auto status = target_.status();
-            if (!status) return target_.print_failure(status.error());
-            if (auto ready = prepare_first_step(target_, *status, path, timeout_); !ready)
-                return target_.print_failure(ready.error());
+            const auto status = QUORATE_TRY(target_.status());
+            QUORATE_TRY(from_cluster(prepare_first_step(target_, status, path, timeout_)));
             const Version step = path.steps.front();
-            const Exit exit =
+            const auto done =
                 roll_out(target_, request_for(binary_of(step), path.goes_back), timeout_);
-            if (path.goes_back && (exit == Exit::failed || exit == Exit::cancelled))
-                cancel_downgrade(target_, minor_after(step));
-            if (exit != Exit::ok) return exit;
+            if (done) continue;
+            const FailureCause cause = done.error().cause;
+            const auto stopped = printed_now(done.error());
+            const bool is_withdrawn =
+                cause == FailureCause::other || cause == FailureCause::cancelled;
+            if (path.goes_back && is_withdrawn) cancel_downgrade(target_, minor_after(step));
+            return stopped;
         }
         await_storage_version();
-        return Exit::ok;
+        return {};
     }
 
     // etcd raises it within seconds. Until then the status looks like that of a prepared downgrade.
@@ -184,15 +184,12 @@ class Upgrade {
     std::vector<std::string> etcd_arguments_;
 };
 
-Exit upgrade(const UpgradeArguments& arguments) {
-    const auto timeout = duration_of("--timeout", arguments.timeout);
-    if (!timeout) return Exit::usage;
+Result<void> upgrade(const UpgradeArguments& arguments) {
     const machine::Layout layout = home_at(arguments.dir);
-    if (auto machine = must_not_be_in_a_pod(layout, upgrade_with_helm); !machine)
-        return fail(Exit::usage, machine.error());
-    if (auto owned = must_own(layout); !owned) return fail(Exit::usage, owned.error());
-    if (auto runs = must_run(layout); !runs) return not_running(runs.error());
-    return Upgrade(arguments, *machine_remote(layout), *timeout).run();
+    QUORATE_TRY(must_not_be_in_a_pod(layout, upgrade_with_helm));
+    QUORATE_TRY(must_own(layout));
+    QUORATE_TRY(must_run(layout));
+    return Upgrade(arguments, *machine_remote(layout), arguments.timeout).run();
 }
 
 struct HelmUpgradeArguments : TargetArguments {
@@ -209,33 +206,31 @@ std::string namespace_flag(const Remote& target) {
 }
 
 // The pods' etcd is a value of the chart, which Helm would set back. So this only prepares a step.
-Exit prepare_helm_upgrade(const HelmUpgradeArguments& arguments) {
+Result<void> prepare_helm_upgrade(const HelmUpgradeArguments& arguments) {
     constexpr std::uint32_t newest_patch = 999;  // the image has one that the agents accept
     Version wanted = parse_version(arguments.release);
-    if (minor_text(wanted) != arguments.release) return fail(Exit::usage, upgrade_with_helm);
+    if (minor_text(wanted) != arguments.release) return bad_input(upgrade_with_helm);
     wanted.patch = newest_patch;
-    const auto target = find_remote(arguments, Needs::agents);
-    if (!target) return target.error();
-    const auto status = target->status();
-    if (!status) return target->print_failure(status.error());
-    const std::vector<Version> running = running_releases(*status);
-    if (status->phase != agent::Phase::steady || running.empty())
-        return fail(Exit::refused, "the cluster is not steady; see " + target->command("status"));
+    const auto target = QUORATE_TRY(find_remote(arguments, Needs::agents));
+    const auto status = QUORATE_TRY(target->status());
+    const std::vector<Version> running = running_releases(status);
+    if (status.phase != agent::Phase::steady || running.empty())
+        return failure_of(FailureCause::refusal,
+                          "the cluster is not steady; see " + target->command("status"));
     const std::vector<Version> in_image{
         {3, 5, newest_patch}, {3, 6, newest_patch}, {3, 7, newest_patch}};
     if (std::ranges::count(in_image, wanted) == 0)
-        return fail(Exit::usage, "--etcd " + arguments.release + ": use 3.5, 3.6 or 3.7");
+        return bad_input("--etcd " + arguments.release + ": use 3.5, 3.6 or 3.7");
     const UpgradePath path = upgrade_path(running, wanted, in_image);
-    if (path.steps.empty()) return fail(Exit::usage, path.refusal + "; nothing was changed");
+    if (path.steps.empty()) return bad_input(path.refusal + "; nothing was changed");
     if (!arguments.only_plans)
-        if (auto ready = prepare_first_step(*target, *status, path, minutes(5)); !ready)
-            return target->print_failure(ready.error());
+        QUORATE_TRY(from_cluster(prepare_first_step(*target, status, path, minutes(5))));
     if (std::ranges::count(running, minor_of(wanted), minor_of) == std::ssize(running)) {
         std::cout << "every replica runs etcd " << arguments.release
                   << (arguments.only_plans ? "; without --plan, this cancels any prepared downgrade"
                                            : "")
                   << std::endl;
-        return Exit::ok;
+        return {};
     }
     for (std::size_t i = 0; i < path.steps.size(); ++i)
         std::cout << "step " << i + 1 << " of " << path.steps.size() << ": etcd "
@@ -244,7 +239,7 @@ Exit prepare_helm_upgrade(const HelmUpgradeArguments& arguments) {
         std::cout << "without --plan, this "
                   << (path.goes_back ? "converts the data" : "prepares etcd")
                   << " for step 1, and names the helm command that restarts the pods" << std::endl;
-        return Exit::ok;
+        return {};
     }
     if (path.goes_back) {
         const std::string now = minor_text(minor_after(path.steps.front()));
@@ -258,7 +253,7 @@ Exit prepare_helm_upgrade(const HelmUpgradeArguments& arguments) {
         << "\nCHART is the chart that you installed; keep quorate.etcd in your values file, too"
         << (path.steps.size() > 1 ? "\nwhen all pods are ready, repeat this command" : "")
         << std::endl;
-    return Exit::ok;
+    return {};
 }
 
 }  // namespace

@@ -7,10 +7,10 @@ namespace quorate::cli {
 
 void add_version(const Verb& program) {
     const Verb verb = program.add_verb("version", "prints the version");
-    verb.runs([] {
+    verb.runs([]() -> Result<void> {
         std::cout << "quorate " << QUORATE_VERSION << "\nsupports etcd " << to_text(version_floor)
                   << " or newer\n";
-        return Exit::ok;
+        return {};
     });
 }
 

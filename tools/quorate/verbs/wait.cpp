@@ -16,7 +16,7 @@ struct WaitArguments : TargetArguments {
 
     std::string state = "steady";
     std::optional<std::int64_t> replicas;
-    std::string patience = "60s";
+    Duration patience = "60s";
 };
 
 // A server starts by itself after a boot. Any other cluster is started by a person.
@@ -29,25 +29,21 @@ Result<void> await_start(const Remote& target, Span timeout) {
     return target.check_running();
 }
 
-Exit wait(const WaitArguments& arguments) {
-    const auto timeout = duration_of("--timeout", arguments.patience);
-    if (!timeout) return Exit::usage;
+Result<void> wait(const WaitArguments& arguments) {
     if (arguments.state != "steady" && arguments.state != "healthy" &&
         arguments.state != "quorum-lost" && arguments.state != "parked")
-        return fail(Exit::usage, "--for: \"" + arguments.state +
-                                     "\" is not steady, healthy, quorum-lost or parked");
+        return bad_input("--for: \"" + arguments.state +
+                         "\" is not steady, healthy, quorum-lost or parked");
     Awaited awaited{arguments.state, std::nullopt};
     if (arguments.replicas) {
-        if (auto fine = check_replicas(*arguments.replicas); !fine)
-            return fail(Exit::usage, fine.error());
+        QUORATE_TRY(check_replicas(*arguments.replicas));
         awaited.replicas = static_cast<std::uint32_t>(*arguments.replicas);
     }
-    auto target = find_remote(arguments, Needs::files);
-    if (!target) return target.error();
+    auto target = QUORATE_TRY(find_remote(arguments, Needs::files));
     const Instant began = clock::since_boot();
-    if (auto runs = await_start(*target, *timeout); !runs) return not_running(runs.error());
+    QUORATE_TRY(await_start(*target, arguments.patience));
     const Span waited = seconds((clock::since_boot() - began).us / seconds(1).us);
-    return await(*target, awaited, std::max(Span{timeout->us - waited.us}, Span{}));
+    return await(*target, awaited, std::max(Span{arguments.patience.us - waited.us}, Span{}));
 }
 
 }  // namespace

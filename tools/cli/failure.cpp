@@ -1,0 +1,75 @@
+#include "tools/cli/failure.hpp"
+
+#include <iostream>
+
+#include "adapters/base/exit_code.hpp"
+
+namespace quorate::cli {
+namespace {
+
+Exit exit_of(FailureCause cause) {
+    switch (cause) {
+        case FailureCause::input:
+        case FailureCause::needs_key:
+            return Exit::usage;
+        case FailureCause::unreachable:
+            return Exit::unreachable;
+        case FailureCause::timed_out:
+            return Exit::timed_out;
+        case FailureCause::refusal:
+        case FailureCause::needs_consent:
+        case FailureCause::too_early:
+        case FailureCause::no_survivor:
+            return Exit::refused;
+        case FailureCause::journal:
+            return Exit::journal;
+        case FailureCause::snapshot:
+            return Exit::snapshot;
+        case FailureCause::cancelled:
+            return Exit::cancelled;
+        case FailureCause::findings:
+            return Exit::findings;
+        case FailureCause::other:
+        case FailureCause::full_disk:
+        case FailureCause::too_large:
+        case FailureCause::unsupported:
+            break;
+    }
+    return Exit::failed;
+}
+
+}  // namespace
+
+int exit_code_of(FailureCause cause) { return static_cast<int>(exit_of(cause)); }
+
+FailureCause cause_of_exit_code(int code) {
+    using enum FailureCause;
+    for (const FailureCause cause :
+         {input, unreachable, timed_out, refusal, journal, snapshot, cancelled, findings})
+        if (exit_code_of(cause) == code) return cause;
+    return other;
+}
+
+int conclude(const Result<int>& status) {
+    return status ? *status : exit_code_of(printed_now(status.error()).value().cause);
+}
+
+int conclude(const Result<void>& done) {
+    return done ? 0 : conclude(Result<int>(tl::unexpected(done.error())));
+}
+
+void warn(const std::string& line) {
+    std::cerr << "quorate: warning: " + without_line_ends(line) + "\n" << std::flush;
+}
+
+tl::unexpected<Failure> from_cluster(Failure failure) {
+    return tl::unexpected(from_cluster(Result<void>(tl::unexpected(std::move(failure)))).error());
+}
+
+tl::unexpected<Failure> printed_now(const Failure& failure) {
+    if (const std::string line = text_of(failure); !line.empty())
+        std::cerr << "quorate: " << line << std::endl;
+    return already_printed(failure.cause);
+}
+
+}  // namespace quorate::cli
