@@ -39,6 +39,11 @@ configure() {
         die "meson could not configure $dir: its message is above"
 }
 
+# The build of tools/up, on which the short tests run too. An agent mostly waits, and without optimization it is
+# compiled much sooner.
+up_build=$root/build-up
+configure_up() { configure "$up_build" -Doptimization=0 -Ddebug=false; }
+
 # build DIR [TARGET...]: all targets when none is named.
 build() {
     local dir=$1

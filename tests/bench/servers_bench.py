@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Servers against etcd and etcdctl by hand on the same machines, measured in one run; prints one JSON object.
 
-    sudo tests/bench/servers_bench.py --etcd PATH [--quorate build/quorate] [--repeat 3] [--data-mib 1024]
+    sudo tests/bench/servers_bench.py --etcd PATH [--quorate build/tools/quorate/quorate] [--repeat 3] [--data-mib 1024]
 
 The machines are network namespaces, which end with this program. Both sides use TLS with client certificates. Ratios
 are medians of alternating runs; they are targets to look at, never gates.

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The whole product against etcd by hand, measured in one run; prints one JSON object.
 
-    tests/bench/system_bench.py [--quorate build/quorate] [--etcd /usr/bin/etcd] [--repeat 5]
+    tests/bench/system_bench.py [--quorate build/tools/quorate/quorate] [--etcd /usr/bin/etcd] [--repeat 5]
 
 Ratios are medians of alternating runs on this machine; they are targets to look at, never gates.
 Everything runs on loopback without TLS on both sides; every process started here is ended here.

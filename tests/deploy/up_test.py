@@ -21,7 +21,7 @@ with tempfile.TemporaryDirectory() as folder:
         return subprocess.run([tools / "up"], capture_output=True, text=True, check=False).stderr
 
     assert "minutes" in printed(), "a fresh clone gets no estimate"
-    program = Path(folder, "build/tools/quorate/quorate")
+    program = Path(folder, "build-up/tools/quorate/quorate")
     program.parent.mkdir(parents=True)
     program.touch()
     assert "minutes" not in printed(), "the estimate is repeated after the first build"
