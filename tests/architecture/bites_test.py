@@ -19,6 +19,7 @@ import excerpts
 import headers
 import includes
 import parsers
+import readme
 import rule_ids
 import source
 import symbols
@@ -323,6 +324,27 @@ class Excerpts(unittest.TestCase):
     def test_an_excerpt_with_other_comments_and_spaces_passes(self):
         self.assertEqual("", self.said("See `core/a.cpp`:\n\n    int  a;  // first\n\n    int c;\n\nend"))
         self.assertEqual("", self.said("A command:\n\n    quorate up\n"))
+
+
+class Readme(unittest.TestCase):
+    PAGE = ("## What else it does\n\n| task | on servers | in Kubernetes |\n|---|---|---|\n"
+            "| scale | [so](docs/a) | [so](docs/b) |\n\n## What it promises\n\n- No loss.\n")
+
+    def said(self, page, *tried):
+        return " ".join(readme.problems_in(page, tried))
+
+    def test_an_empty_cell_is_found(self):
+        self.assertIn("in Kubernetes", self.said(self.PAGE.replace("[so](docs/b)", ""), "scale", "No loss"))
+
+    def test_a_promise_or_task_without_a_case_is_found(self):
+        self.assertIn("'No loss.'", self.said(self.PAGE, "scale"))
+        self.assertIn("'scale'", self.said(self.PAGE, "No loss"))
+
+    def test_a_case_of_a_promise_that_is_gone_is_found(self):
+        self.assertIn("'No wait'", self.said(self.PAGE, "scale", "No loss", "No wait"))
+
+    def test_a_whole_page_passes(self):
+        self.assertEqual("", self.said(self.PAGE, "scale", "No loss"))
 
 
 class Parsers(unittest.TestCase):

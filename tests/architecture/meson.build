@@ -12,31 +12,32 @@ core_dump = executable('core_dump', 'dump.cpp', include_directories: root, link_
 quiet = environment({'PYTHONDONTWRITEBYTECODE': '1'})
 
 test('includes', python, args: [files('includes.py'), source_root],
-  env: quiet, suite: 'architecture')
-test('blind', python, args: [files('blind.py'), source_root], env: quiet, suite: 'architecture')
-test('citations', python, args: [files('citations.py'), source_root], env: quiet, suite: 'architecture')
-test('excerpts', python, args: [files('excerpts.py'), source_root], env: quiet, suite: 'architecture')
-test('parsers', python, args: [files('parsers.py'), source_root], env: quiet, suite: 'architecture')
-test('words', python, args: [files('words.py'), source_root], env: quiet, suite: 'architecture')
+  env: quiet, suite: ['architecture', 'short'])
+test('blind', python, args: [files('blind.py'), source_root], env: quiet, suite: ['architecture', 'short'])
+test('citations', python, args: [files('citations.py'), source_root], env: quiet, suite: ['architecture', 'short'])
+test('excerpts', python, args: [files('excerpts.py'), source_root], env: quiet, suite: ['architecture', 'short'])
+test('parsers', python, args: [files('parsers.py'), source_root], env: quiet, suite: ['architecture', 'short'])
+test('readme', python, args: [files('readme.py'), source_root], env: quiet, suite: ['architecture', 'short'])
+test('words', python, args: [files('words.py'), source_root], env: quiet, suite: ['architecture', 'short'])
 test('symbols', python, args: [files('symbols.py'), nm, 'core', core_base, core_model, core_facts,
-  core_rules, core_lifecycles, core, core_consensus, core_checkup], env: quiet, suite: 'architecture')
+  core_rules, core_lifecycles, core, core_consensus, core_checkup], env: quiet, suite: ['architecture', 'short'])
 test('sim_symbols', python, args: [files('symbols.py'), nm, 'sim', core_engine, sim_apart, sim_enumerate, sim_lib],
-  env: quiet, suite: 'architecture')
+  env: quiet, suite: ['architecture', 'short'])
 test('rules_doc', python, args: [files('../../tools/rules-doc'), core_dump, source_root],
-  env: quiet, suite: 'architecture')
+  env: quiet, suite: ['architecture', 'short'])
 test('guarantees_doc', python, args: [files('../../tools/guarantees-doc'), source_root],
-  env: quiet, suite: 'architecture')
+  env: quiet, suite: ['architecture', 'short'])
 test('rule_ids', python, args: [files('rule_ids.py'), core_dump, source_root],
-  env: quiet, suite: 'architecture')
+  env: quiet, suite: ['architecture', 'short'])
 header_folders = get_option('product') ? 'core,adapters,sim,replay,incident' : 'core,sim,replay'
 test('headers', python, args: [files('headers.py'), source_root, header_folders, compile_with],
   env: quiet, suite: ['architecture', 'long'], timeout: 1800)
 test('bites', python, args: [files('bites_test.py'), core_dump, source_root, compile_with],
-  env: quiet, suite: 'architecture', timeout: 300)
+  env: quiet, suite: ['architecture', 'short'], timeout: 300)
 
 if get_option('product')
   # Reads exported files, so it needs the journal's adapter. Core and replay are those of the product.
   test('golden_journals', executable('golden_journals', 'golden_journals_test.cpp',
     include_directories: root, link_with: [adapters_journal, replay_lib], dependencies: gtest_main),
-    env: {'QUORATE_GOLDEN': source_root / 'tests/golden/journals'}, suite: 'architecture')
+    env: {'QUORATE_GOLDEN': source_root / 'tests/golden/journals'}, suite: ['architecture', 'short-up'])
 endif

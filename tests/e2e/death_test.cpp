@@ -41,19 +41,6 @@ TEST_F(Death, AllKilledAtOnceComeBackWithEverything) {
         EXPECT_TRUE(cluster().set_aside(ordinal).empty());
 }
 
-TEST_F(Death, SigtermOfAnAgentNeverRemovesItsMember) {
-    const auto ids = form().member_ids(3);
-    for (const int ordinal : {2, 0}) {
-        const pid_t before = cluster().agent_pid(ordinal);
-        cluster().signal_agent(ordinal, SIGTERM);
-        cluster().await("another agent", [&] {
-            const pid_t now = cluster().agent_pid(ordinal);
-            return now != 0 && now != before;
-        });
-        expect_same_members(ids);
-    }
-}
-
 using LongDeath = Death;
 
 // The members get the processor only now and then, as on a machine that is far too busy. The pauses

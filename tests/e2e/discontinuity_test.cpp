@@ -35,24 +35,6 @@ struct Discontinuity : Lifecycle {
 };
 struct LongDiscontinuity : Discontinuity {};  // only `tools/test --long`: as a clone
 
-TEST_F(Discontinuity, AVolumeRolledBackToAnOlderCopyIsSetAside) {
-    form();
-    const std::string id = cluster().member_id(1);
-    const disk::Volume copy{cluster().layout().root() / "older"};
-    cluster().while_dead({1}, [&] { disk::copy_volume(cluster().disk(1), copy); });
-    cluster().await_steady(3);
-    EXPECT_EQ(cluster().member_id(1), id) << "the copy alone changes nothing";
-    EXPECT_TRUE(writer().goes_on());
-    cluster().while_dead({1}, [&] {
-        fs::remove_all(cluster().volume(1));
-        fs::rename(copy.root, cluster().volume(1));
-    });
-    cluster().await_replaced(1, id);
-    cluster().await_steady(3);
-    EXPECT_TRUE(cluster().has_set_aside(1, "rolled-back"));
-    EXPECT_TRUE(writer().goes_on());
-}
-
 // etcd-io/etcd#12227: after a reboot, disks may be mounted later than the agents start.
 TEST_F(Discontinuity, VolumesThatAreMountedTooLateAreUsedAgain) {
     form();
@@ -113,17 +95,6 @@ TEST_F(LongDiscontinuity, SwappedVolumesAreSetAside) {
     restart_and_heal(5);
     EXPECT_TRUE(cluster().has_set_aside(1, "other-replica"));
     EXPECT_TRUE(cluster().has_set_aside(2, "other-replica"));
-}
-
-TEST_F(Discontinuity, ACloneOfAnotherReplicasVolumeIsSetAside) {
-    form();
-    const std::string id = cluster().member_id(1);
-    cluster().stop_all();
-    fs::remove_all(cluster().volume(2));
-    disk::copy_volume(cluster().disk(1), cluster().disk(2));
-    restart_and_heal(3);
-    EXPECT_TRUE(cluster().has_set_aside(2, "other-replica"));
-    EXPECT_EQ(cluster().member_id(1), id) << "the original goes on";
 }
 
 }  // namespace

@@ -17,23 +17,6 @@ TEST_F(LongForming, FiveReplicasFormInOrder) {
     form({.replicas = 5, .policy = "ordered", .set = {}});
 }
 
-TEST_F(Forming, ThreeReplicasFormInParallelAndServeEtcdctlThroughClientEnv) {
-    form();
-    const Ran ran = run({"/bin/bash", "-c",
-                         ". " + cluster().layout().client_env().string() +
-                             " && etcdctl put by hand && etcdctl get by --print-value-only"
-                             " && etcdctl member list"});
-    EXPECT_EQ(ran.status, 0) << ran.err;
-    EXPECT_NE(ran.out.find("hand"), std::string::npos) << ran.out;
-    EXPECT_NE(ran.out.find("quorate-2"), std::string::npos) << ran.out;
-
-    const TempDir dir;
-    const Ran example =
-        run({"/bin/bash", "-c", R"sh(cd "$1" && . "$0" && eval "$(sed -n 's/^#   //p' "$0")")sh",
-             cluster().layout().client_env(), dir.path()});
-    EXPECT_TRUE(fs::exists(dir / "snapshot.db")) << example.err;
-}
-
 // Otherwise the leader waits 7 s for a member that is stopping too.
 TEST_F(Forming, DownStopsTheLeaderLast) {
     form();

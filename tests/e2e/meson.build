@@ -2,16 +2,18 @@ shifted_clock = shared_library('shifted_clock', 'support/shifted_clock.cpp')
 shared_library('slow_syncs', 'support/slow_syncs.cpp')
 
 # A cluster, a client that writes, and helpers that change the cluster.
+e2e_cluster = static_library('e2e_cluster',
+  'support/cluster.cpp', 'support/lifecycle.cpp', 'support/ports.cpp', 'support/writer.cpp',
+  include_directories: root, override_options: together,
+  link_with: [adapters_etcd, adapters_machine, adapters_peer, adapters_journal, adapters_disk, adapters_process, cli_lib, test_process, xv_releases],
+  dependencies: [gtest_main_light, json, threads])
+# The same with kine, its databases and a control plane.
 e2e_support = static_library('e2e_support',
-  'support/cluster.cpp',
   'support/control_plane.cpp',
-  'support/lifecycle.cpp',
-  'support/ports.cpp',
-  'support/writer.cpp',
   'support/migration.cpp',
   include_directories: root, override_options: together,
-  link_with: [adapters_etcd, adapters_machine, adapters_peer, adapters_journal, adapters_disk, adapters_process, cli_lib, test_databases, test_kine, test_process, xv_lib],
-  dependencies: [gtest, json, threads])
+  link_with: [e2e_cluster, test_databases, test_kine],
+  dependencies: [gtest_main_light, json, threads])
 
 e2e_tests = executable('e2e',
   'backup_test.cpp',
@@ -46,7 +48,7 @@ e2e_tests = executable('e2e',
   dependencies: [gtest_main_light, json, threads])
 
 # Every case on every supported etcd: Debian's own, the newest of each line, and the releases below the membership
-# boundary. A short run takes each case once, a quarter of them on each of the first four releases. `tools/test
+# boundary. `--full` takes each case once, a quarter of them on each of the first four releases. `tools/test
 # --long` takes all. Where etcd itself differs between releases, the suite xv tests each of them.
 foreach release, short : {'3.4': 0, '3.5': 1, '3.6': 2, '3.7': 3, '3.5.23': -1, '3.6.10': -1}
   foreach part : range(8)
@@ -136,7 +138,7 @@ test('e2e-backup-run', backup_run_tests, suite: 'e2e', args: '--gtest_filter=-Lo
 test('e2e-backup-run-long', backup_run_tests, suite: ['e2e', 'long'], args: '--gtest_filter=*RunningBackup.*',
   env: {'QUORATE_E2E_ETCD': '3.6', 'QUORATE_BINARY': quorate.full_path()}, depends: quorate, timeout: 900)
 
-# Every copy is damaged. A short run takes one case on the oldest release.
+# Every copy is damaged. `--full` takes one case on the oldest release.
 salvage_tests = executable('salvage', 'salvage_test.cpp', '../contract/disk/files.cpp',
   include_directories: root, override_options: together,
   cpp_args: '-DQUORATE_E2E_SUPPORT="' + meson.current_source_dir() + '/support"',
@@ -166,4 +168,5 @@ test('e2e-check', executable('check', 'check_test.cpp',
   suite: 'e2e', env: {'QUORATE_BINARY': quorate.full_path()}, depends: quorate, timeout: 900)
 
 subdir('hostile')
+subdir('readme')
 subdir('servers')

@@ -34,17 +34,17 @@ kube_e2e = executable('kube_e2e',
   link_with: [adapters_etcd, adapters_kube, adapters_pki, test_kine, test_process],
   dependencies: [gtest_main, gmock, json, curl, threads])
 
-# Each case creates a cluster with the chart and removes it. These are the cases of a short run: clusters form under
+# Each case creates a cluster with the chart and removes it. These are the cases of `--full`: clusters form under
 # both policies, are repaired, shrink and roll, and kubectl and a pod report them. The other cases take minutes, or disturb
 # what all clusters share.
-cases_in_short_runs = [
+cases_in_full_runs = [
   'Adoption.*',
   'Backup.*',
   'Damage.ADeletedClaim*UnderOrderedReady',
   'Kubectl.StatusExplainAndMembersDescribeALiveCluster',
   'WaitingPods.AnUpgradeWaitsForAPodThatIsDown',
 ]
-kube_cases = ':'.join(cases_in_short_runs)
+kube_cases = ':'.join(cases_in_full_runs)
 kube_runs = {
   'kube': [kube_cases, '--jobs', '2'],
   'kube-long': ['-' + kube_cases],

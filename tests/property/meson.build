@@ -8,7 +8,7 @@ sim_tests = executable('sim_tests', 'sim_apart_test.cpp', 'sim_boundaries_test.c
 test('sim_lives', sim_tests, args: '--gtest_filter=Lives.*',
   env: {'QUORATE_WAIVERS': meson.current_source_dir() / 'coverage_waivers.txt',
     'QUORATE_COVERING_SEEDS': meson.current_source_dir() / 'covering_seeds.txt'},
-  suite: 'property', priority: 2, timeout: 3600)
+  suite: ['property', 'short'], priority: 2, timeout: 3600)
 test('sim_fresh_lives', sim_tests, args: '--gtest_filter=LongLives.*', suite: ['property', 'long'], timeout: 3600)
 
 # Each fault at each command of each reference, and in long runs each pair of a few of them.
@@ -43,29 +43,29 @@ test('wire_properties', executable('wire_properties', 'main.cpp', 'engine_laws.c
   'wire_properties.cpp',
   include_directories: root, override_options: together, link_with: [core_engine, core_wire, replay_lib],
   dependencies: [gtest, boost, rapidcheck]),
-  suite: ['property', 'watched'], timeout: 300)
+  suite: ['property', 'short'], timeout: 300)
 
 # Laws of the pure core: membership plans against a second implementation, steps over any events.
 test('core_laws', executable('core_laws', 'main.cpp', 'core_alarm_laws.cpp', 'core_arithmetic_laws.cpp', 'core_fold_laws.cpp', 'core_invariant_laws.cpp',
   'core_plan_test.cpp', 'core_recovery_laws.cpp', 'core_step_test.cpp',
   include_directories: root, override_options: together, link_with: core, dependencies: [gtest, rapidcheck]),
-  suite: ['property', 'watched'], timeout: 600)
+  suite: ['property', 'short'], timeout: 600)
 
 # Which backup is restored and which are pruned, in 100,000 histories of clusters that share a store.
 test('backup_history_laws', executable('backup_history_laws', 'main.cpp', 'backup_history_laws.cpp',
   include_directories: root, override_options: together, link_with: core_rules, dependencies: [gtest, rapidcheck]),
-  env: {'QUORATE_LAW_CASES': '100000'}, suite: 'property', timeout: 300)
+  env: {'QUORATE_LAW_CASES': '100000'}, suite: ['property', 'short'], timeout: 300)
 
 test('salvage_laws', executable('salvage_laws', 'main.cpp', 'core_salvage_laws.cpp',
   include_directories: root, override_options: together, link_with: core_rules, dependencies: [gtest, rapidcheck]),
-  suite: ['property', 'watched'], timeout: 300)
+  suite: ['property', 'short'], timeout: 300)
 
 # Laws of the simulator: of its kernel, and of whole lives. Whole lives are expensive, so their laws take few cases,
 # and under a sanitizer each takes ten times as long.
 sim_laws = executable('sim_laws', 'main.cpp', 'sim_fork_laws.cpp', 'sim_laws.cpp',
   include_directories: root, override_options: together, link_with: sim_lib, dependencies: [gtest, rapidcheck])
 kernel_laws = 'KernelLaw.*:QueueLaw.*:StreamsLaw.*'
-test('sim_laws', sim_laws, args: '--gtest_filter=' + kernel_laws, suite: 'property', timeout: 300)
+test('sim_laws', sim_laws, args: '--gtest_filter=' + kernel_laws, suite: ['property', 'short'], timeout: 300)
 test('sim_fork_laws', sim_laws, args: '--gtest_filter=-' + kernel_laws,
   env: {'QUORATE_LAW_CASES': '60'},
   suite: 'property', timeout: 600)

@@ -1,5 +1,5 @@
-// The seed of a test that draws random numbers. A short run always takes the same one, so that its
-// verdict depends on the code alone. A long run (QUORATE_LONG) takes a fresh one and prints it;
+// The seed of a test that draws random numbers. Without --long it is always the same one, so that
+// its verdict depends on the code alone. A long run (QUORATE_LONG) takes a fresh one and prints it;
 // QUORATE_SEED repeats that.
 #pragma once
 

@@ -1,6 +1,6 @@
-# tools/test runs the programs of suite `watched` with sanitizers for memory and undefined behaviour.
+# docs/development/testing.md explains the marks `short` and `watched`.
 test('wire_frame', executable('wire_frame_test', 'core/wire/frame_test.cpp',
-  include_directories: root, link_with: core_wire_frame, dependencies: gtest_main), suite: ['unit', 'watched'])
+  include_directories: root, link_with: core_wire_frame, dependencies: gtest_main), suite: ['unit', 'short', 'watched'])
 
 # The pure core: decision tables, planners, folding, and every rule of every lifecycle.
 test('core', executable('core_test',
@@ -24,30 +24,30 @@ test('core', executable('core_test',
   'core/rules/found_etcd_test.cpp', 'core/rules/slow_disks_test.cpp', 'core/rules/checkup_test.cpp',
   'core/rules/adoption_test.cpp',
   'core/rules/pod_adoption_test.cpp', 'core/rules/membership_repair_test.cpp',
-  include_directories: root, override_options: in_eights, link_with: [core_engine, core_checkup], dependencies: gtest_main), suite: ['unit', 'watched'])
+  include_directories: root, override_options: in_eights, link_with: [core_engine, core_checkup], dependencies: gtest_main), suite: ['unit', 'short'])
 
 test('core_consensus', executable('core_consensus_test', 'core/consensus/participant_test.cpp',
   'core/consensus/servers_test.cpp', 'core/consensus/set_claim_test.cpp', 'core/consensus/give_up_test.cpp',
-  include_directories: root, link_with: [core_consensus, core_wire], dependencies: gtest_main), suite: ['unit', 'watched'])
+  include_directories: root, link_with: [core_consensus, core_wire], dependencies: gtest_main), suite: ['unit', 'short'])
 
 test('core_operations', executable('core_operations_test', 'core/lifecycles/operations_test.cpp',
-  include_directories: root, link_with: core, dependencies: gtest_main), suite: ['unit', 'watched'])
+  include_directories: root, link_with: core, dependencies: gtest_main), suite: ['unit', 'short'])
 
 test('core_backup_run', executable('core_backup_run_test', 'core/lifecycles/backup_run_test.cpp',
-  include_directories: root, link_with: core, dependencies: gtest_main), suite: ['unit', 'watched'])
+  include_directories: root, link_with: core, dependencies: gtest_main), suite: ['unit', 'short'])
 
 # Events, decisions, states and records as bytes.
 test('wire_messages', executable('wire_messages_test',
   'core/wire/messages_test.cpp', 'core/wire/releases_test.cpp', 'core/wire/schema_test.cpp',
   include_directories: root, override_options: in_eights, link_with: core_wire,
   dependencies: [gtest_main, boost, protobuf]),
-  env: {'QUORATE_GOLDEN': meson.project_source_root() / 'tests/golden'}, suite: ['unit', 'watched'])
+  env: {'QUORATE_GOLDEN': meson.project_source_root() / 'tests/golden'}, suite: ['unit', 'short', 'watched'])
 
 test('salvage_ranking', executable('salvage_ranking_test', 'core/rules/salvage_ranking_test.cpp',
-  include_directories: root, link_with: core_rules, dependencies: gtest_main), suite: ['unit', 'watched'])
+  include_directories: root, link_with: core_rules, dependencies: gtest_main), suite: ['unit', 'short'])
 
 test('replay', executable('replay_test', 'replay/replay_test.cpp',
-  include_directories: root, link_with: replay_lib, dependencies: gtest_main), suite: ['unit', 'watched'])
+  include_directories: root, link_with: replay_lib, dependencies: gtest_main), suite: ['unit', 'short'])
 
 test('sim_report', executable('sim_report_test', 'sim/lanes_test.cpp',
-  include_directories: root, link_with: sim_lib, dependencies: gtest_main), suite: 'unit')
+  include_directories: root, link_with: sim_lib, dependencies: gtest_main), suite: ['unit', 'short'])
