@@ -88,15 +88,17 @@ struct Service::Shared {
     Result<void> may_recover() const {
         if (state.cluster.phase == ClusterPhase::parked) return {};
         if (state.cluster.phase == ClusterPhase::quorum_lost)
-            return refused(
+            return failure_of(
+                FailureCause::too_early,
                 "still waiting for replicas to report how recent their data is; try again in " +
                     to_text(state.facts.settings.policy.survivors_wait),
                 "recover");
         const Policy& policy = state.facts.settings.policy;
         if (state.facts.none_serves_since)
-            return refused("no member is serving, but quorum only counts as lost after " +
-                               to_text(policy.quorum_lost_after) + "; try again then",
-                           "recover");
+            return failure_of(FailureCause::too_early,
+                              "no member is serving, but quorum only counts as lost after " +
+                                  to_text(policy.quorum_lost_after) + "; try again then",
+                              "recover");
         return refused(
             "quorum is not lost; there is nothing to recover. If members have failed just now, "
             "repeat this in a few seconds",
@@ -108,7 +110,8 @@ struct Service::Shared {
         if (auto may = may_recover(); !may) return tl::unexpected(may.error());
         const auto made = state.facts.record ? plan_recovery(*state.facts.record) : std::nullopt;
         if (!made)
-            return refused(
+            return failure_of(
+                FailureCause::no_survivor,
                 "no replica has reported a usable volume; bring one back or restore a "
                 "snapshot",
                 "recover");

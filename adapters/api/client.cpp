@@ -15,6 +15,7 @@
 #include <utility>
 
 #include "adapters/api/convert.hpp"
+#include "adapters/base/cause_names.hpp"
 
 namespace quorate::api {
 namespace {
@@ -92,7 +93,7 @@ struct Client::Wire {
             status.error_code() == grpc::StatusCode::UNKNOWN ||
             status.error_code() == grpc::StatusCode::CANCELLED)
             return unknown("no answer from the agent: " + status.error_message(), socket);
-        return refused(status.error_message(), socket);
+        return failure_of(cause_named(status.error_details()), status.error_message(), socket);
     }
 
     template <class Request, class Reply>

@@ -18,6 +18,7 @@
 #include <utility>
 
 #include "adapters/api/convert.hpp"
+#include "adapters/base/cause_names.hpp"
 
 namespace quorate::api {
 namespace {
@@ -31,7 +32,7 @@ grpc::Status status_of(const Failure& failure) {
         failure.where.empty() ? failure.what : failure.where + ": " + failure.what;
     switch (failure.kind) {
         case FailureKind::refused:
-            return {grpc::StatusCode::FAILED_PRECONDITION, text};
+            return {grpc::StatusCode::FAILED_PRECONDITION, text, name_of_cause(failure.cause)};
         case FailureKind::unavailable:
             return {grpc::StatusCode::UNAVAILABLE, text};
         case FailureKind::unknown:

@@ -94,7 +94,9 @@ Result<Stored> put_packed(store::ObjectStore& store, const std::string& name,
 Result<void> read_packed(store::ObjectStore& store, const Packed& packed,
                          const std::filesystem::path& private_key, const store::Sink& to) {
     if (packed.encrypted && private_key.empty())
-        return refused("is encrypted; specify the private key file with --identity", packed.object);
+        return failure_of(FailureCause::needs_key,
+                          "is encrypted; specify the private key file with --identity",
+                          packed.object);
     std::uint64_t unpacked = 0;
     store::Unpacker unpacker([&](std::string_view bytes) -> Result<void> {
         unpacked += bytes.size();
@@ -122,9 +124,10 @@ Result<void> read_packed(store::ObjectStore& store, const Packed& packed,
     const auto explained = [&](const Failure& failure) {
         if (failure.what.find("no identity matched") == std::string::npos)
             return tl::unexpected(failure);
-        return refused("was not encrypted to the key in " + private_key.string() +
-                           "; give another file with --identity",
-                       packed.object);
+        return failure_of(FailureCause::needs_key,
+                          "was not encrypted to the key in " + private_key.string() +
+                              "; give another file with --identity",
+                          packed.object);
     };
     if (!read)
         return read.error().where == "zstd" ? damaged(read.error()) : explained(read.error());

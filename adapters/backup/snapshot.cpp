@@ -150,7 +150,8 @@ Result<std::vector<StoredBackup>> survey(store::ObjectStore& store, const Protec
     if (!listed) return std::vector<StoredBackup>();
     if (protection.recipients.empty() && !protection.may_be_plain &&
         std::ranges::any_of(listed->snapshots, &Manifest::encrypted))
-        return refused(
+        return failure_of(
+            FailureCause::input,
             "holds encrypted snapshots, and this one would not be; give the public key with "
             "--encrypt-to (the setting backup_encrypt_to), or --encrypt-to none",
             "the store");

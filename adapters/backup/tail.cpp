@@ -415,7 +415,7 @@ Result<std::string> fetch_point(store::ObjectStore& store, const Point& point, c
             return tl::unexpected(room ? read.error() : room.error());
     }
     if (auto merged = merge.finish(leases); !merged)
-        return refused(merged.error().what, point.snapshot.name);
+        return failure_of(merged.error().cause, merged.error().what, point.snapshot.name);
     std::error_code error;
     fs::rename(base.path(), to, error);
     if (error) return failed("rename", error.value(), to);

@@ -11,7 +11,6 @@
 #include <tuple>
 
 #include "adapters/base/file_writer.hpp"
-#include "adapters/base/full_disk.hpp"
 
 namespace quorate {
 namespace fs = std::filesystem;
@@ -43,7 +42,11 @@ std::optional<std::array<std::uint64_t, 3>> mount_of(const fs::path& path) {
     return std::array<std::uint64_t, 3>{facts.stx_dev_major, facts.stx_dev_minor, mount};
 }
 
-constexpr std::string_view no_space = "no space left on ";
+tl::unexpected<Failure> no_space(const std::string& on, const fs::path& path) {
+    return failure_of(
+        FailureCause::full_disk,
+        unavailable("no space left on " + on + "; free up space on that disk", path).value());
+}
 
 // The mount point of the disk that the path is on or would be on.
 fs::path disk_of(const fs::path& path) {
@@ -58,17 +61,12 @@ fs::path disk_of(const fs::path& path) {
 }  // namespace
 
 tl::unexpected<Failure> failed(std::string_view doing, int error, const fs::path& path) {
-    if (error == ENOSPC)
-        return unavailable(
-            std::string(no_space) + disk_of(path).string() + "; free up space on that disk",
-            path.string());
+    if (error == ENOSPC) return no_space(disk_of(path), path);
     std::string what = "cannot " + std::string(doing) + ": " +
                        std::error_code(error, std::generic_category()).message();
     if (says_damage(error)) return refused(std::move(what), path.string());
     return unavailable(std::move(what), path.string());
 }
-
-bool is_full_disk(const Failure& failure) { return failure.what.starts_with(no_space); }
 
 Result<void> check_room(const fs::path& path, std::uint64_t bytes) {
     const fs::path disk = disk_of(path);
@@ -76,10 +74,9 @@ Result<void> check_room(const fs::path& path, std::uint64_t bytes) {
     const fs::space_info space = fs::space(disk, error);
     if (error || space.available >= bytes) return {};
     const auto in_mib = [](std::uint64_t size) { return std::to_string(size >> 20) + " MiB"; };
-    return unavailable(std::string(no_space) + disk.string() + ": " +
-                           in_mib(bytes + (1 << 20) - 1) + " are needed and " +
-                           in_mib(space.available) + " are free; free up space on that disk",
-                       path.string());
+    return no_space(disk.string() + ": " + in_mib(bytes + (1 << 20) - 1) + " are needed and " +
+                        in_mib(space.available) + " are free",
+                    path);
 }
 
 void FileDescriptor::reset() {

@@ -23,11 +23,6 @@ Result<void> check_consent(const std::vector<Loss>& losses, const Consent& conse
                       line.append(how_to_agree).append(by_option) + words_of(needed), where);
 }
 
-bool lacks_consent(const Failure& failure) {
-    return failure.kind == FailureKind::refused &&
-           failure.what.find(how_to_agree) != std::string::npos;
-}
-
 Failure with_chart_value(Failure failure, const std::string& value) {
     if (const std::size_t at = failure.what.rfind(by_option); at != std::string::npos)
         failure.what.replace(at, by_option.size(), "set " + value + " to ");

@@ -10,13 +10,10 @@
 
 namespace quorate {
 
-// Refused: a loss has no consent. The line names all such losses, and the option that agrees to
+// needs_consent: a loss has none. The line names all such losses, and the option that agrees to
 // them. `where`: the source of the data.
 Result<void> check_consent(const std::vector<Loss>& losses, const Consent& consent,
                            const std::string& where);
-
-// Whether check_consent() made this failure.
-bool lacks_consent(const Failure& failure);
 
 // The same failure in a pod, where the chart's `value` takes the place of the option.
 Failure with_chart_value(Failure failure, const std::string& value);

@@ -169,7 +169,7 @@ Result<FetchedPoint> fetch_best(store::ObjectStore& store, backup::Listed listed
         if (got) return FetchedPoint{*point, *got, wanted};
         const Failure& why = got.error();
         // Every other object would fail in the same way.
-        const bool lacks_key = why.what.find("--identity") != std::string::npos;
+        const bool lacks_key = why.cause == FailureCause::needs_key;
         const bool is_exact = !source.name.empty() && source.moment.revision == Revision{};
         if (why.kind != FailureKind::refused || lacks_key || is_exact ||
             !leave_out(listed, why.where))
@@ -398,8 +398,9 @@ Result<Bytes> check_source(const RestoreSource& source, const Warn& warn) {
     const auto found = find_in_store(**store, *listed, source);
     if (!found) return tl::unexpected(found.error());
     if (found->snapshot.encrypted && source.private_key.empty())
-        return refused("is encrypted; specify the private key file with --identity",
-                       found->snapshot.name);
+        return failure_of(FailureCause::needs_key,
+                          "is encrypted; specify the private key file with --identity",
+                          found->snapshot.name);
     return Bytes{found->snapshot.db_size};
 }
 

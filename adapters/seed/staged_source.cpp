@@ -9,7 +9,6 @@
 
 #include "adapters/backup/manifest.hpp"
 #include "adapters/base/files.hpp"
-#include "adapters/base/full_disk.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/base/sha256.hpp"
 #include "adapters/json/field.hpp"
@@ -195,7 +194,7 @@ std::string admission_in_words() {
 Failure with_advice(Failure failure, const disk::Volume& volume) {
     constexpr std::string_view advice =
         ", for example by deleting set-aside data; see quorate set-aside list";
-    if (!is_full_disk(failure) || failure.what.ends_with(advice)) return failure;
+    if (failure.cause != FailureCause::full_disk || failure.what.ends_with(advice)) return failure;
     if (const auto kept = disk::kept_data(volume); kept && !kept->empty()) failure.what += advice;
     return failure;
 }

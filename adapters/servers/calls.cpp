@@ -4,6 +4,7 @@
 
 #include <openssl/ssl.h>
 
+#include "adapters/base/cause_names.hpp"
 #include "adapters/base/warn.hpp"
 #include "adapters/process/recorded_process.hpp"
 #include "core/wire/consensus.hpp"
@@ -18,15 +19,21 @@ constexpr std::size_t refusal_size_max = 1'000;
 constexpr unsigned status_refused = 409;
 constexpr unsigned status_unavailable = 503;
 constexpr unsigned status_unknown = 504;
+// The type of a failure's page; the name of its cause follows.
+constexpr std::string_view failure_type = "text/plain; charset=utf-8; cause=";
 
 Result<std::string> answer_in(Result<http::Response> response, const std::string& where) {
     if (!response)
         return tl::unexpected(Failure{response.error().kind, response.error().what, where});
     if (response->status == 200) return std::move(response->body);
     const std::string text = without_line_ends(response->body.substr(0, refusal_size_max));
-    if (response->status == status_refused) return refused(text, where);
-    if (response->status == status_unknown) return unknown(text, where);
-    return unavailable(text, where);
+    const std::string type = response->header("Content-Type");
+    const FailureCause cause =
+        cause_named(type.starts_with(failure_type) ? type.substr(failure_type.size()) : "");
+    const FailureKind kind = response->status == status_refused   ? FailureKind::refused
+                             : response->status == status_unknown ? FailureKind::unknown
+                                                                  : FailureKind::unavailable;
+    return failure_of(cause, {kind, text, where});
 }
 
 http::Request post_to(const std::string& url, std::string body) {
@@ -102,7 +109,7 @@ http::Page page_of(const Result<std::string>& answer) {
     return {kind == FailureKind::refused   ? status_refused
             : kind == FailureKind::unknown ? status_unknown
                                            : status_unavailable,
-            answer.error().what};
+            answer.error().what, std::string(failure_type) + name_of_cause(answer.error().cause)};
 }
 
 peer::Files certificate_files(const machine::Layout& layout, Ordinal self) {

@@ -132,6 +132,7 @@ struct ParkedReport {
     std::optional<Ordinal> replica = {};  // absent: the whole cluster
     std::string reason = {};
     NextStep next_step = {};
+    bool by_migration = false;  // a migration to another cluster has closed this one
 };
 
 struct LastDecision {

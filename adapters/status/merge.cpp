@@ -355,7 +355,7 @@ ClusterStatus merge(const Known& known, const Answers& answers) {
 }
 
 bool is_closed_by_migration(const ClusterStatus& status) {
-    return status.parked && status.parked->reason == because_of(RuleId::K12) &&
+    return status.parked && status.parked->by_migration &&
            std::ranges::any_of(status.members, serves_clients);
 }
 

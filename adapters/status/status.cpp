@@ -12,6 +12,7 @@
 #include "core/facts/strength.hpp"
 #include "core/parked.hpp"
 #include "core/rules/etcd_versions.hpp"
+#include "core/rules/migration_mark.hpp"
 #include "core/rules/operations.hpp"
 #include "core/rules/readiness.hpp"
 
@@ -104,7 +105,9 @@ std::optional<ParkedReport> parked_report(const State& state, const StatusExtras
     const std::string dns =
         why->by == ParkedBy::quorum ? unresolved_step(state.facts, extras.latest) : std::string();
     if (!dns.empty()) return ParkedReport{why->by, why->replica, why->reason, {dns}};
-    return ParkedReport{why->by, why->replica, why->reason, why->next_step};
+    const bool by_migration =
+        why->by == ParkedBy::content && has_migration_mark(accused(state.facts));
+    return ParkedReport{why->by, why->replica, why->reason, why->next_step, by_migration};
 }
 
 // The evidence that destructive rules could use at present (S12).

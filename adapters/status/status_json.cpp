@@ -258,6 +258,7 @@ template <>
 struct JsonFields<ParkedReport> {
     static void of(auto& field, auto& x) {
         field("cause", x.cause);
+        field("by_migration", x.by_migration);
         field("replica", x.replica);
         field("reason", x.reason);
         JsonFields<NextStep>::of(field, x.next_step);

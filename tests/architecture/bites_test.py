@@ -16,6 +16,7 @@ from pathlib import Path
 import blind
 import citations
 import excerpts
+import exits
 import headers
 import includes
 import parsers
@@ -355,6 +356,12 @@ class Parsers(unittest.TestCase):
     def test_the_readers_pass(self):
         self.assertFalse(list(parsers.problems_in("adapters/places/pod/a.cpp", "parse_json(text)")))
         self.assertFalse(list(parsers.problems_in("adapters/json/reader.cpp", "json::parse(text)")))
+
+
+class Exits(unittest.TestCase):
+    def test_a_verb_that_chooses_an_exit_code_is_found(self):
+        self.assertTrue(list(exits.problems_in("tools/quorate/verbs/a.cpp", "return Exit::usage;")))
+        self.assertFalse(list(exits.problems_in("tools/cli/failure.cpp", "return Exit::usage;")))
 
 
 class Source(unittest.TestCase):

@@ -16,6 +16,7 @@ test('includes', python, args: [files('includes.py'), source_root],
 test('blind', python, args: [files('blind.py'), source_root], env: quiet, suite: ['architecture', 'short'])
 test('citations', python, args: [files('citations.py'), source_root], env: quiet, suite: ['architecture', 'short'])
 test('excerpts', python, args: [files('excerpts.py'), source_root], env: quiet, suite: ['architecture', 'short'])
+test('exits', python, args: [files('exits.py'), source_root], env: quiet, suite: ['architecture', 'short'])
 test('parsers', python, args: [files('parsers.py'), source_root], env: quiet, suite: ['architecture', 'short'])
 test('readme', python, args: [files('readme.py'), source_root], env: quiet, suite: ['architecture', 'short'])
 test('words', python, args: [files('words.py'), source_root], env: quiet, suite: ['architecture', 'short'])

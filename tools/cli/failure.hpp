@@ -30,10 +30,11 @@ Result<T> as_input(Result<T> result) {
     return with_cause(FailureCause::input, std::move(result));
 }
 
-// `result`; if it is a failure, with the cause for its kind.
+// `result`; if it is a failure, with the cause for its kind. A missing key stays the cause.
 template <class T>
 Result<T> with_cause_by_kind(FailureCause if_refused, FailureCause otherwise, Result<T> result) {
-    const bool is_refused = !result && result.error().kind == FailureKind::refused;
+    if (result || result.error().cause == FailureCause::needs_key) return result;
+    const bool is_refused = result.error().kind == FailureKind::refused;
     return with_cause(is_refused ? if_refused : otherwise, std::move(result));
 }
 // For a question to a cluster: it has refused, or else it has not answered.

@@ -52,7 +52,7 @@ Result<agent::RestoreSource> source_in_variables() {
 }
 
 Failure with_values_of_begin_from(Failure failure) {
-    if (failure.what.ends_with("--identity"))
+    if (failure.cause == FailureCause::needs_key)
         failure.what +=
             " of kubectl quorate restore plan, or mount it and set quorate.beginFrom.identity";
     return with_chart_value(std::move(failure), "quorate.beginFrom.giveUp");

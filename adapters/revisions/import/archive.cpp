@@ -48,7 +48,8 @@ tl::unexpected<Failure> damaged(const std::string& what) { return refused(what, 
 
 // A full disk says nothing about the backup.
 tl::unexpected<Failure> damaged(const Failure& why, const std::string& what) {
-    return why.kind == FailureKind::unavailable ? tl::unexpected(why) : damaged(what + why.what);
+    return why.kind == FailureKind::unavailable ? tl::unexpected(why)
+                                                : failure_of(why.cause, what + why.what);
 }
 
 // Takes the bytes of a file, or of a file in it.
@@ -80,7 +81,8 @@ struct Search {
 
     Result<void> note_found() {
         if (!std::exchange(found, true)) return {};
-        return damaged("holds more than one snapshot; extract the one you need");
+        return failure_of(FailureCause::input,
+                          "holds more than one snapshot; extract the one you need");
     }
 
     const fs::path to;
@@ -282,7 +284,8 @@ class Encrypted final : public Reader {
     Result<void> write(std::string_view bytes) override {
         if (!age_) {
             if (search_.how.private_key.empty())
-                return damaged("is encrypted; specify the private key file with --identity");
+                return failure_of(FailureCause::needs_key,
+                                  "is encrypted; specify the private key file with --identity");
             auto started = store::ProgramFilter::start_decryption(
                 search_.how.private_key,
                 [this](std::string_view plain) { return content_.write(plain); });
@@ -355,7 +358,8 @@ class Archive final : public Reader {
     Result<void> end() {
         if (file_) return file_->finish();
         if (is_database(text_))
-            return damaged("holds " + name_ + " under an absolute name; unpack all of it first");
+            return failure_of(FailureCause::input,
+                              "holds " + name_ + " under an absolute name; unpack all of it first");
         if (!name_.starts_with("/vcluster/snapshot/")) return keys_.add(name_, text_);
         if (name_ == "/vcluster/snapshot/revision") keys_.compacted_at(text_);
         if (name_ != "/vcluster/snapshot/skipkeys") return {};
@@ -464,12 +468,15 @@ fs::path kine_log_beside(const fs::path& backup) {
 Result<void> convert_kine(Search& search) {
     const fs::path log = search.kine->string() + "-wal";
     if (search.damaged_kine_logs.contains(log))
-        return damaged("has its last writes in " + log.filename().string() +
-                       ", which is damaged; to do without them, pass the database alone");
+        return failure_of(FailureCause::input,
+                          "has its last writes in " + log.filename().string() +
+                              ", which is damaged; to do without them, pass the database alone");
     for (const fs::path& found : search.kine_logs)
         if (found != log)
-            return damaged("holds " + found.string() + ", which is not the log of " +
-                           search.kine->string() + "; extract the database with its own -wal");
+            return failure_of(FailureCause::input, "holds " + found.string() +
+                                                       ", which is not the log of " +
+                                                       search.kine->string() +
+                                                       "; extract the database with its own -wal");
     auto read = read_kine(search.how.folder / "state.db", search.to, search.how.size_max);
     return read ? read : damaged(read.error(), "");
 }
@@ -489,7 +496,8 @@ Result<void> find_snapshot(const fs::path& backup, Search& search) {
     }
     if (search.kine) return convert_kine(search);
     if (search.bare_db && search.wal_folders.size() > 1)
-        return damaged("holds the logs of several members; extract the one you need");
+        return failure_of(FailureCause::input,
+                          "holds the logs of several members; extract the one you need");
     return search.unfit.empty() ? Result<void>() : leave_out(search.unfit, search.to);
 }
 
@@ -525,9 +533,9 @@ Result<Unpacked> unpack_backup(const fs::path& backup, const fs::path& to, const
     fs::remove(to, ignored);  // it may have been complete before the rest was found to be damaged
     const Failure& failure = read.error();
     const std::string& where = failure.where;
-    if (where.empty()) return refused(failure.what, backup);
+    if (where.empty()) return failure_of(failure.cause, failure.what, backup);
     if (where == "tar" || where == "zip" || where == "zlib" || where == "zstd")
-        return refused("is damaged: " + failure.what, backup);
+        return failure_of(failure.cause, "is damaged: " + failure.what, backup);
     return tl::unexpected(failure);
 }
 

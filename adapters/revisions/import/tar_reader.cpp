@@ -119,7 +119,8 @@ Result<void> TarReader::begin_entry() {
     const char type = header[type_at];
     // Skipped, it could be the log of a database.
     if (type == 'S')
-        return refused("is a tar archive with a sparse file; unpack all of it first", "");
+        return failure_of(FailureCause::input,
+                          "is a tar archive with a sparse file; unpack all of it first");
     kind_ = type == '0' || type == '\0' ? Kind::file
             : type == 'L'               ? Kind::long_name
             : type == 'x'               ? Kind::attributes

@@ -44,9 +44,10 @@ class UnpackedSize {
     static constexpr std::uint64_t kept_free = 160 << 20;
 
     tl::unexpected<Failure> too_large() const {
-        return refused("unpacks to more than " + std::to_string(size_max_ >> 20) +
-                           " MiB; if the database is really so large, " + how_to_raise_quota,
-                       "");
+        return failure_of(FailureCause::input,
+                          "unpacks to more than " + std::to_string(size_max_ >> 20) +
+                              " MiB; if the database is really so large, " + how_to_raise_quota,
+                          "");
     }
 
     std::uint64_t size_max_;

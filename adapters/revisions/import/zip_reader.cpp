@@ -67,7 +67,8 @@ struct ZipReader::Parts {
         constexpr std::uint64_t stored = 0;
         constexpr std::uint64_t deflated = 8;
         if (is_encrypted || (method != stored && method != deflated))
-            return refused("is a zip archive of an unusual kind; unpack all of it first", "");
+            return failure_of(FailureCause::input,
+                              "is a zip archive of an unusual kind; unpack all of it first");
         crc = 0;
         unpacked = 0;
         inflater.reset();
@@ -112,7 +113,8 @@ struct ZipReader::Parts {
 
     Result<void> end_file() {
         if (crc != expected_crc)
-            return refused("a file in it differs from its checksum; try to unpack it", of_zip);
+            return failure_of(FailureCause::input,
+                              "a file in it differs from its checksum; try to unpack it", of_zip);
         expects = Expects::header;
         return see.end();
     }

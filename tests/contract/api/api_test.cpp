@@ -82,6 +82,16 @@ TEST_F(Api, ARefusalCarriesItsWords) {
               std::string::npos);
 }
 
+TEST_F(Api, ARefusalCarriesItsCause) {
+    Handlers handlers;
+    handlers.approve_recovery = [](const std::string&) -> Result<void> {
+        return failure_of(FailureCause::too_early, "not yet");
+    };
+    const auto server = serve(handlers);
+    EXPECT_EQ(Client(socket).approve_recovery("any", patience).error().cause,
+              FailureCause::too_early);
+}
+
 TEST_F(Api, APlanReachesItsHandler) {
     Handlers handlers;
     handlers.recover_plan = [] { return Result<std::string>(R"({"token":"t"})"); };

@@ -95,7 +95,7 @@ TEST_F(RestoredData, IsNotMadeFromTheUploadOfAnotherOperation) {
 
 TEST_F(RestoredData, SwitchesAuthenticationOffOnlyWithConsent) {
     write_todays_data(true);
-    EXPECT_TRUE(lacks_consent(upload(id).error()));
+    EXPECT_EQ(upload(id).error().cause, FailureCause::needs_consent);
     EXPECT_TRUE(uploads().empty());
     ASSERT_TRUE(upload(id, {LossKind::authentication}));
     EXPECT_TRUE(prepare());

@@ -145,6 +145,7 @@ TEST_F(Archives, ThatHoldNoSnapshotOfEtcdSayWhatTheyAre) {
     const auto locked = unpack_snapshot(db + ".gz.age", out / "x.db");
     ASSERT_FALSE(locked);
     EXPECT_NE(locked.error().what.find("--identity"), std::string::npos);
+    EXPECT_EQ(locked.error().cause, FailureCause::needs_key);
 }
 
 // vCluster names what a restored cluster must not have.

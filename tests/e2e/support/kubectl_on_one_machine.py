@@ -43,7 +43,9 @@ def execute(replica, command):
         answers = json.loads(subprocess.check_output([quorate, *command, "--dir", directory]))
         print(json.dumps([one for one in answers if one["self"]["ordinal"] == replica]))
         return
-    sys.exit("quorate: no replica has reported a usable volume\ncommand terminated with exit code 5")
+    if command[0] == "relay":
+        os.execv(quorate, [quorate, *command, "--dir", directory])
+    sys.exit(f"{command[0]} is not supported")
 
 
 if verb == "get":

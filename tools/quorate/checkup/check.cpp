@@ -50,7 +50,8 @@ Result<checkup::Checkup> check_snapshot(const std::filesystem::path& file, const
     else if (const auto db = disk::read_db(scratch / "db"); !db)
         fault = db.error();
     if (!fault) return checkup::Checkup{};
-    if (fault->kind != FailureKind::refused) return tl::unexpected(*fault);
+    if (fault->kind != FailureKind::refused || fault->cause == FailureCause::needs_key)
+        return tl::unexpected(*fault);
     return checkup::Checkup{
         {{"snapshot", file.string() + ": " + fault->what, "take a new snapshot, and check it"}},
         {}};

@@ -110,7 +110,9 @@ Result<void> usage_of_snapshot(const UsageArguments& arguments, const Scratch& s
     if (unpacked) return print_usage(arguments, scratch);
     Failure fault = unpacked.error();
     if (fault.kind != FailureKind::refused) return tl::unexpected(fault);
-    if (fault.what.find("; ") == std::string::npos) fault.what += "; use another snapshot";
+    if (fault.cause == FailureCause::needs_key) return tl::unexpected(fault);
+    // A file that a person can unpack or mend has its own next step.
+    if (fault.cause != FailureCause::input) fault.what += "; use another snapshot";
     return failure_of(FailureCause::snapshot, fault);
 }
 

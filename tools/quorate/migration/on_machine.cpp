@@ -327,7 +327,8 @@ class RequestedMigration {
         return {request_.id, exit_code_of(cause), std::move(message)};
     }
     migration::MigrationResult result(FailureCause cause, const Failure& failure) const {
-        const bool is_refusal = cluster_.was_refused() || lacks_consent(failure);
+        const bool is_refusal =
+            cluster_.was_refused() || failure.cause == FailureCause::needs_consent;
         return result(is_refusal ? FailureCause::refusal : cause, text_of(failure));
     }
 

@@ -7,6 +7,7 @@
 #include <ctime>
 #include <iostream>
 
+#include "adapters/base/cause_names.hpp"
 #include "adapters/base/file_writer.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/journal/export.hpp"
@@ -173,12 +174,17 @@ Result<std::string> KubectlRemote::cancel(Ordinal agent, OperationId operation) 
     return relay(agent, "--cancel", std::to_string(operation.value));
 }
 
-// The command in the pod must not wait, here and below: the call would time out first.
 Result<std::string> KubectlRemote::recovery_plan(Ordinal agent) const {
-    return cluster_.exec(cluster_.pod(agent),
-                         {"quorate", "recover", "plan", "--output", "json", "--timeout", "0s"});
+    const kubectl::Pod pod = cluster_.pod(agent);
+    const kubectl::Words words{"quorate", "relay", "--replica", std::to_string(agent.value),
+                               "--plan"};
+    const nlohmann::json reply = json_in(QUORATE_TRY(cluster_.exec(pod, words)));
+    if (!reply.contains("refusal")) return text_field(reply, "/plan");
+    return failure_of(cause_named(text_field(reply, "/cause")), text_field(reply, "/refusal"),
+                      pod.name);
 }
 
+// The command in the pod must not wait: the call would time out first.
 Result<void> KubectlRemote::approve_recovery(Ordinal agent, const std::string& token) const {
     QUORATE_TRY(cluster_.exec(
         cluster_.pod(agent), {"quorate", "recover", "apply", "--token", token, "--timeout", "0s"}));

@@ -292,8 +292,10 @@ Result<std::string> Cluster::send(const Pod& pod, const Words& command,
         return no_answer(trouble, pod);
     const FileDescriptor in(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
     if (in.get() < 0) return failed("open", errno, file);
-    return output_of(
-        kubectl::run({.command = exec_command(pod, command), .in = in.get()}, deadline), pod.name);
+    const Words words = exec_command(pod, command);
+    Ran ran = QUORATE_TRY(kubectl::run({.command = words, .in = in.get()}, deadline));
+    if (ran.status != 0) return tl::unexpected(failure_in(ran.err, pod.name));
+    return std::move(ran.out);
 }
 
 Result<std::unique_ptr<Forward>> Cluster::forward(const Pod& pod, std::uint16_t port) const {

@@ -78,7 +78,8 @@ class Cluster {
     Failure become(const Pod& pod, const Words& command) const;
     // The whole command line of an exec that passes on its standard input.
     Words exec_command(const Pod& pod, const Words& command) const;
-    // As exec; the program reads the file as its standard input, and has this much time.
+    // As exec; the program reads the file as its standard input, and has this much time. A
+    // failure has the cause of the program's exit code.
     Result<std::string> send(const Pod& pod, const Words& command,
                              const std::filesystem::path& file, Span deadline) const;
     // A port of a pod on this machine, as long as the object exists.

@@ -102,7 +102,10 @@ class KubectlRestores final : public Restores {
         // The pod's line begins with a path there; a full disk is known by the words after it.
         Failure failure = sent.error();
         if (const auto at = failure.what.find("no space left on "); at != std::string::npos)
-            failure = {FailureKind::unavailable, failure.what.substr(at), failure.where};
+            failure = {FailureKind::unavailable, failure.what.substr(at), failure.where,
+                       FailureCause::full_disk};
+        // `restore receive` refuses nothing else.
+        if (failure.cause == FailureCause::refusal) failure.cause = FailureCause::needs_consent;
         return tl::unexpected(failure);
     }
 

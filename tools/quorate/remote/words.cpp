@@ -10,6 +10,8 @@
 #include <string_view>
 #include <vector>
 
+#include "tools/cli/failure.hpp"
+
 namespace quorate::cli::kubectl {
 namespace {
 
@@ -115,7 +117,7 @@ Failure failure_in(const std::string& err, const std::string& where) {
     const std::string whole = errors_in(err);
     if (const auto code = exit_in(err))
         return {*code == 3 ? FailureKind::unavailable : FailureKind::refused,
-                without_prefix(whole, "quorate: "), where};
+                without_prefix(whole, "quorate: "), where, cause_of_exit_code(*code)};
     // ... is forbidden: User "eve" cannot create resource "pods/exec" in API group "" in the
     // namespace "db" (RBAC writes it, k8s.io/apiserver registry of authorizer errors).
     const std::size_t user = whole.find("User \"");

@@ -5,7 +5,6 @@
 #include <tuple>
 #include <vector>
 
-#include "adapters/base/full_disk.hpp"
 #include "adapters/seed/consent.hpp"
 #include "adapters/status/merge.hpp"
 #include "tools/quorate/remote/await.hpp"
@@ -70,8 +69,9 @@ Result<std::vector<SeedCandidate>> await_seed_candidates(Remote& target, const R
 // Another replica may not have this problem. A source that cannot be used fails everywhere.
 bool is_fault_of_volume(const Failure& failure) {
     const std::string uploads = agent::uploads_folder({}).filename();
-    return is_full_disk(failure) ||
-           (!lacks_consent(failure) && text_of(failure).find(uploads) != std::string::npos);
+    return failure.cause == FailureCause::full_disk ||
+           (failure.cause != FailureCause::needs_consent &&
+            text_of(failure).find(uploads) != std::string::npos);
 }
 
 // Returns the first replica that could take it.

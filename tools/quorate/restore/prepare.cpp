@@ -2,7 +2,6 @@
 
 #include <memory>
 
-#include "adapters/base/full_disk.hpp"
 #include "adapters/places/pod/beginning.hpp"
 #include "adapters/seed/restored_data.hpp"
 #include "adapters/seed/restorer.hpp"
@@ -22,7 +21,8 @@ Result<void> run_preparation(const PrepareArguments& arguments) {
         return pod::fetch_beginning(arguments.config, staging, job, warn);
     });
     if (done) return {};
-    const bool is_final = done.error().kind == FailureKind::refused || is_full_disk(done.error());
+    const bool is_final =
+        done.error().kind == FailureKind::refused || done.error().cause == FailureCause::full_disk;
     return failure_of(is_final ? FailureCause::snapshot : FailureCause::other, done.error());
 }
 

@@ -62,7 +62,8 @@ std::vector<std::string> choice_words(const Source& source) {
 }
 
 tl::unexpected<Failure> unusable(const Failure& failure) {
-    if (lacks_consent(failure)) return failure_of(FailureCause::needs_consent, failure);
+    if (failure.cause == FailureCause::needs_consent || failure.cause == FailureCause::needs_key)
+        return tl::unexpected(failure);
     return failure_of(
         failure.kind == FailureKind::refused ? FailureCause::snapshot : FailureCause::other,
         failure);

@@ -189,7 +189,8 @@ Result<void> follow(const BackupFollowArguments& arguments) {
                            : member_without_loss(arguments, keys.path());
     };
     if (!arguments.endpoint.empty())
-        if (const auto member = find_member(); !member && lacks_consent(member.error())) {
+        if (const auto member = find_member();
+            !member && member.error().cause == FailureCause::needs_consent) {
             report.refuse(text_of(member.error()));
             return tl::unexpected(member.error());
         }

@@ -28,16 +28,13 @@ struct RecoverArguments : SalvageArguments {
     Duration patience = "60s";
 };
 
-// The words with which agents of all releases refuse a plan.
 bool finds_no_survivor(const Reply<std::string>& reply) {
-    return !reply.answer && reply.answer.error().what.find(
-                                "no replica has reported a usable volume") != std::string::npos;
+    return !reply.answer && reply.answer.error().cause == FailureCause::no_survivor;
 }
 
 // The quorum does not count as lost yet, or the other replicas still have time to report.
 bool is_too_early(const Reply<std::string>& reply) {
-    return !reply.answer && reply.answer.error().kind == FailureKind::refused &&
-           reply.answer.error().what.find("; try again ") != std::string::npos;
+    return !reply.answer && reply.answer.error().cause == FailureCause::too_early;
 }
 
 std::vector<Reply<std::string>> await_plans(Remote& target, Span timeout) {

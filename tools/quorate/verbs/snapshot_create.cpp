@@ -71,7 +71,7 @@ Result<void> create_snapshot(const CreateArguments& arguments,
         member.client
             ? backup::take_snapshot(*member.client, member.origin, *store, workplace, protection)
             : backup::take_snapshot(member.snapshot, member.origin, *store, protection);
-    if (!made && made.error().where == "the store")
+    if (!made && made.error().cause == FailureCause::input)
         return bad_input(arguments.store + ": " + made.error().what);
     if (!made) return tl::unexpected(made.error());
     const backup::Manifest& taken = made->manifest;

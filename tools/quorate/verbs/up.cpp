@@ -183,7 +183,7 @@ Result<void> settle_with_snapshot(const UpArguments& arguments, const UpPlan& pl
         print_what_was_not_restored(plan, arguments.from, std::filesystem::remove(new_ca, error));
         return {};
     }
-    if (undo && lacks_consent(name.error())) {
+    if (undo && name.error().cause == FailureCause::needs_consent) {
         // All in the directory is of this command, which is to change nothing.
         for (const std::string& made : names_in(layout.root()).value_or(std::vector<std::string>()))
             std::filesystem::remove_all(layout.root() / made, error);
@@ -218,10 +218,9 @@ Result<void> up(const UpArguments& arguments) {
     // A reader that ends early, such as `head`, must neither prevent nor end the cluster.
     ::signal(SIGPIPE, SIG_IGN);
     const auto plan = plan_up(arguments);
-    if (!plan)
-        return failure_of(
-            lacks_consent(plan.error()) ? FailureCause::needs_consent : FailureCause::input,
-            plan.error());
+    if (!plan && plan.error().cause == FailureCause::needs_consent)
+        return tl::unexpected(plan.error());
+    if (!plan) return failure_of(FailureCause::input, plan.error());
     const machine::Layout& layout = plan->layout;
     std::error_code error;
     const bool was_empty =
