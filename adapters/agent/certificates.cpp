@@ -55,7 +55,7 @@ CertificatesSpec certificates_of(const std::filesystem::path& dir, std::vector<s
     spec.dir = dir;
     spec.names = {"ca", "peer", "client", agent};
     spec.renew = [dir, names = std::move(names), agent, self]() -> Result<void> {
-        if (auto etcd = pki::ensure_etcd_certificates(dir, names); !etcd) return etcd;
+        QUORATE_TRY(pki::ensure_etcd_certificates(dir, names));
         return pki::ensure_certificate(dir, agent, peer::agent_name(self));
     };
     return spec;

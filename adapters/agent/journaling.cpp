@@ -71,13 +71,12 @@ Result<Journaling::Opened> Journaling::open(const std::filesystem::path& path,
     ResumedJournal resumed = QUORATE_TRY(resume_journal(*opened->journal, release));
     if (const auto& divergence = resumed.verdict.divergence) {
         opened->journal.reset();
-        const auto aside = journal::set_aside(path, "other-decisions", now);
-        if (!aside) return tl::unexpected(aside.error());
+        const auto aside = QUORATE_TRY(journal::set_aside(path, "other-decisions", now));
         opened = journal::open({path, max, owner}, now);
         if (!opened) return tl::unexpected(opened.error());
         result.note = "the journal cannot be continued (event " +
                       std::to_string(divergence->at.value) + ": " + divergence->what +
-                      "); it is kept as " + std::filesystem::path(*aside).filename().string();
+                      "); it is kept as " + std::filesystem::path(aside).filename().string();
         resumed = {};
     }
     result.journal.reset(new Journaling(std::move(opened->journal), max, release));

@@ -67,10 +67,8 @@ Result<void> Peers::start(const Facts& facts) {
             return done.wait_for(std::chrono::microseconds(drain_deadline.us)) ==
                    std::future_status::ready;
         };
-    auto server =
-        peer::Server::start(config_.network.agent, files_of(config_), config_.self, handlers);
-    if (!server) return tl::unexpected(server.error());
-    server_ = std::move(*server);
+    server_ = QUORATE_TRY(
+        peer::Server::start(config_.network.agent, files_of(config_), config_.self, handlers));
     started_ = true;
     tick();
     return {};

@@ -76,13 +76,12 @@ struct DeletionSearch {
         const Scratch db(scratch_path(workplace, "deletion"));
         QUORATE_TRY(fetch_snapshot(store, snapshot, db.path(), private_key));
         std::map<std::string, KeyVersion> newest;
-        const auto walked = disk::walk_db(db.path(), [&](const disk::DbRecord& record) {
+        QUORATE_TRY(disk::walk_db(db.path(), [&](const disk::DbRecord& record) {
             if (record.bucket != "key" || !selects(wanted, revisions::user_key(record.value)))
                 return;
             newest[std::string(revisions::user_key(record.value))] =
                 key_version(revisions::RecordKey(record.key), record.value, snapshot.taken_at);
-        });
-        if (!walked) return tl::unexpected(walked.error());
+        }));
         for (auto& [key, version] : newest)
             if (version.state != KeyState::absent) history.snapshot.push_back(std::move(version));
         Revision reached = snapshot.content.revision;

@@ -33,12 +33,11 @@ Result<std::optional<Schedule>> drills_of(const std::string& text) {
 }
 
 Result<Instant> last_drill_in(store::ObjectStore& store, const Lineage& cluster) {
-    const auto listed = list_snapshots(store);
-    if (!listed) return tl::unexpected(listed.error());
+    const auto listed = QUORATE_TRY(list_snapshots(store));
     Instant last;
-    for (const Manifest& one : listed->snapshots)
+    for (const Manifest& one : listed.snapshots)
         if (one.origin.lineage == cluster)
-            last = std::max(last, drilled_at(listed->objects, one.name));
+            last = std::max(last, drilled_at(listed.objects, one.name));
     return last;
 }
 

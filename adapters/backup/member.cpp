@@ -15,16 +15,13 @@ constexpr Span member_patience = seconds(30);
 
 Result<fs::path> keys_of_client(const fs::path& keys, const fs::path& scratch) {
     if (present(keys / "client.crt")) return keys;
-    if (auto made = make_directory(scratch); !made) return tl::unexpected(made.error());
+    QUORATE_TRY(make_directory(scratch));
     for (const char* file : {"ca.crt", "ca.key"}) {
-        const auto text = read_file(keys / file);
-        if (!text) return tl::unexpected(text.error());
-        if (!*text) return refused("has neither client.crt nor " + std::string(file), keys);
-        if (auto copied = replace_file(scratch / file, **text); !copied)
-            return tl::unexpected(copied.error());
+        const auto text = QUORATE_TRY(read_file(keys / file));
+        if (!text) return refused("has neither client.crt nor " + std::string(file), keys);
+        QUORATE_TRY(replace_file(scratch / file, *text));
     }
-    if (auto made = pki::ensure_etcd_certificates(scratch, {"quorate-snapshot"}); !made)
-        return tl::unexpected(made.error());
+    QUORATE_TRY(pki::ensure_etcd_certificates(scratch, {"quorate-snapshot"}));
     return scratch;
 }
 
@@ -67,9 +64,7 @@ Result<Protection> protection_of(const ServingMember& member, std::vector<std::s
     protection.may_be_plain = std::erase(recipients, "none") > 0;
     protection.recipients = std::move(recipients);
     if (member.signing_key.empty()) return protection;
-    auto key = pki::read_signing_key(member.signing_key);
-    if (!key) return tl::unexpected(key.error());
-    protection.signing_key = std::move(*key);
+    protection.signing_key = QUORATE_TRY(pki::read_signing_key(member.signing_key));
     return protection;
 }
 
@@ -89,9 +84,9 @@ Result<ServingMember> member_at(const std::string& url, const EtcdAccess& access
 
 Result<ServingMember> member_at(const std::string& url, const std::optional<etcd::Tls>& tls,
                                 const std::optional<etcd::Login>& login) {
-    auto client = etcd::Client::create({.client_url = url, .peer_url = "", .login = login}, tls);
-    if (!client) return tl::unexpected(client.error());
-    const MemberStatus status = (*client)->status(member_patience);
+    auto client =
+        QUORATE_TRY(etcd::Client::create({.client_url = url, .peer_url = "", .login = login}, tls));
+    const MemberStatus status = client->status(member_patience);
     if (status.refuses_agents)
         return refused(login ? "refuses the user " + login->user +
                                    "; check the password, and that the user has the role root"
@@ -105,8 +100,8 @@ Result<ServingMember> member_at(const std::string& url, const std::optional<etcd
             url);
     return ServingMember{
         {Lineage{hex(MemberId{status.cluster_id.value})}, Epoch{},
-         name_of(**client, status.member_id), to_text(status.version), status.cluster_id, url},
-        std::move(*client),
+         name_of(*client, status.member_id), to_text(status.version), status.cluster_id, url},
+        std::move(client),
         {},
         {},
         etcd::ClientPort{url, tls}};

@@ -30,11 +30,10 @@ Result<void> read_bounded(store::ObjectStore& store, const Packed& packed, const
 // Gives the object without its signature, and nothing unless that holds.
 Result<void> read_signed(store::ObjectStore& store, const Packed& packed, const store::Sink& to) {
     std::string whole;
-    auto read = read_bounded(store, packed, [&](std::string_view bytes) {
+    QUORATE_TRY(read_bounded(store, packed, [&](std::string_view bytes) {
         whole += bytes;
         return Result<void>();
-    });
-    if (!read) return read;
+    }));
     const std::size_t frame_size = signature_frame.size() + pki::signature_size;
     const std::string_view body(whole.data(), whole.size() - std::min(whole.size(), frame_size));
     const std::string_view frame = std::string_view(whole).substr(body.size());
@@ -77,9 +76,7 @@ Result<Stored> put_packed(store::ObjectStore& store, const std::string& name,
         stored.size += bytes.size();
         return upload->write(bytes);
     };
-    const auto put =
-        public_keys.empty() ? pack(give, sink) : pack_and_encrypt(give, public_keys, sink);
-    if (!put) return tl::unexpected(put.error());
+    QUORATE_TRY(public_keys.empty() ? pack(give, sink) : pack_and_encrypt(give, public_keys, sink));
     stored.sha256 = hex_of(hash.finish());
     if (!key.pem.empty()) {
         const auto signature = QUORATE_TRY(pki::sign(key, signed_part_of(name, stored.sha256)));

@@ -48,11 +48,10 @@ Result<void> check_what_stays(store::ObjectStore& store, const Surplus& surplus)
         if (newest == nullptr || !checked.insert(newest->name).second) continue;
         Sha256 hash;
         const std::string object = newest->name + (newest->encrypted ? ".db.zst.age" : ".db.zst");
-        auto read = store.read(object, [&](std::string_view bytes) {
+        QUORATE_TRY(store.read(object, [&](std::string_view bytes) {
             hash.add(bytes);
             return Result<void>();
-        });
-        if (!read) return read;
+        }));
         if (hex_of(hash.finish()) != newest->sha256)
             return refused("is damaged, so no older snapshot was deleted; take a new snapshot",
                            object);
@@ -90,14 +89,14 @@ Surplus find_surplus(const Listed& listed, const PruneRequest& request, const Wa
 
 Result<void> delete_surplus(store::ObjectStore& store, const Listed& listed, const Surplus& surplus,
                             const Warn& warn) {
-    if (auto whole = check_what_stays(store, surplus); !whole) return whole;
+    QUORATE_TRY(check_what_stays(store, surplus));
     for (const Manifest& one : surplus.snapshots) {
-        if (auto gone = delete_snapshot(store, listed.objects, one.name); !gone) return gone;
+        QUORATE_TRY(delete_snapshot(store, listed.objects, one.name));
         warn("deleted snapshot " + one.name + " (" + render_keys(one.content.keys) +
              ") and the changes after it");
     }
     for (const std::string& object : surplus.unfinished) {
-        if (auto gone = store.remove(object); !gone) return gone;
+        QUORATE_TRY(store.remove(object));
         warn("deleted " + object + ", which an interrupted upload or deletion had left");
     }
     return {};

@@ -170,12 +170,11 @@ std::vector<Fork> completed(std::vector<Fork> ancestry, const BackupOwner& owner
 
 Result<std::string> read_small(store::ObjectStore& store, const std::string& name) {
     std::string text;
-    auto read = store.read(name, [&](std::string_view bytes) -> Result<void> {
+    QUORATE_TRY(store.read(name, [&](std::string_view bytes) -> Result<void> {
         if (text.size() + bytes.size() > manifest_max) return refused("is too large", name);
         text += bytes;
         return {};
-    });
-    if (!read) return tl::unexpected(read.error());
+    }));
     return text;
 }
 
@@ -207,10 +206,10 @@ Result<NewSnapshot> put_snapshot(const fs::path& db, etcd::Client* member, Manif
             return to(bytes);
         });
     };
-    const auto stored = put_packed(store, data_object(manifest), protection.recipients, give);
-    if (!stored) return tl::unexpected(stored.error());
-    manifest.size = stored->size;
-    manifest.sha256 = stored->sha256;
+    const auto stored =
+        QUORATE_TRY(put_packed(store, data_object(manifest), protection.recipients, give));
+    manifest.size = stored.size;
+    manifest.sha256 = stored.sha256;
     auto written = sign(manifest, protection.signing_key);
     if (written) written = put_small(store, manifest_object(manifest.name), to_json(manifest));
     if (!written) {
@@ -331,11 +330,10 @@ Result<void> fetch_snapshot(store::ObjectStore& store, const Manifest& snapshot,
     const Packed packed{data_object(snapshot), snapshot.encrypted, snapshot.sha256,
                         snapshot.db_size + etcd::snapshot_trailer_size, snapshot.size};
     Transfer transfer("fetching the snapshot");
-    auto read = read_packed(store, packed, private_key, [&](std::string_view bytes) {
+    QUORATE_TRY(read_packed(store, packed, private_key, [&](std::string_view bytes) {
         transfer.add(bytes.size(), packed.unpacked_max);
         return file->write(bytes);
-    });
-    if (!read) return read;
+    }));
     return file->finish_unsynced();
 }
 

@@ -93,12 +93,11 @@ class StoreWithSpool final : public store::ObjectStore {
     Result<std::vector<store::Object>> objects() override {
         auto all = store_->objects();
         if (!all) return all;
-        const auto spooled = spool_->objects();
-        if (!spooled) return spooled;
+        const auto spooled = QUORATE_TRY(spool_->objects());
         std::set<std::string> stored;
         for (const store::Object& one : *all)
             stored.insert(one.name);
-        for (const store::Object& one : *spooled) {
+        for (const store::Object& one : spooled) {
             const std::string snapshot = snapshot_before(one.name);
             if (!spooled_piece(one, snapshot) || stored.contains(one.name) ||
                 !stored.contains(manifest_object(snapshot)))

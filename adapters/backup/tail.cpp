@@ -367,21 +367,20 @@ Result<Point> find_point(store::ObjectStore& store, const Listed& listed, const 
         return refused(describe(*undecided, store, listed, request, private_key), "the store");
     const Past& past = std::get<Past>(chosen);
     const bool wants_newest = moment == Moment{} && request.snapshot.empty();
-    const Result<FoundState> found =
-        !moment.deleted_key.empty()
-            ? find_deletion(store, listed, backups, past, moment, private_key, workplace)
-        : moment.time != Instant{}      ? find_time(listed, backups, past, moment.time)
-        : moment.revision != Revision{} ? find_revision(backups, past, moment.revision)
-        : wants_newest                  ? FoundState{past.front()}
-                       : snapshot_alone(backups[past.front().backup], past.front());
-    if (!found) return tl::unexpected(found.error());
-    Point point = point_of(listed, found->state);
-    if (!found->note.empty()) point.note = found->note;
-    point.ancestry = fork_from(backups, found->state);
-    point.highest_related = highest_related_revision(backups, found->state);
+    const FoundState found =
+        QUORATE_TRY(!moment.deleted_key.empty()     ? find_deletion(store, listed, backups, past,
+                                                                    moment, private_key, workplace)
+                    : moment.time != Instant{}      ? find_time(listed, backups, past, moment.time)
+                    : moment.revision != Revision{} ? find_revision(backups, past, moment.revision)
+                    : wants_newest                  ? FoundState{past.front()}
+                                   : snapshot_alone(backups[past.front().backup], past.front()));
+    Point point = point_of(listed, found.state);
+    if (!found.note.empty()) point.note = found.note;
+    point.ancestry = fork_from(backups, found.state);
+    point.highest_related = highest_related_revision(backups, found.state);
     // Users that changed after the last key did belong to the newest state, but to no revision.
     const auto changed = users_changed_at(listed.objects, point.snapshot.name);
-    point.has_stale_users = has_stale_users(backups, found->state) ||
+    point.has_stale_users = has_stale_users(backups, found.state) ||
                             (changed && (wants_newest || *changed < point.revision));
     return point;
 }

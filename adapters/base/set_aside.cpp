@@ -48,25 +48,22 @@ bool stays(const WorkDirectory& directory) {
 }
 
 Result<fs::path> move_whole(const WorkDirectory& directory, const std::string& reason, Instant at) {
-    if (auto made = make_directory(directory.former); !made) return tl::unexpected(made.error());
-    auto name = free_name(directory.former, directory.prefix, reason, at);
-    if (!name) return tl::unexpected(name.error());
-    const fs::path to = directory.former / *name;
-    if (auto moved = move_durably(directory.path, to); !moved) return tl::unexpected(moved.error());
+    QUORATE_TRY(make_directory(directory.former));
+    auto name = QUORATE_TRY(free_name(directory.former, directory.prefix, reason, at));
+    const fs::path to = directory.former / name;
+    QUORATE_TRY(move_durably(directory.path, to));
     return to;
 }
 
 Result<fs::path> make_folder_inside(const WorkDirectory& directory, const std::string& reason,
                                     Instant at) {
     const fs::path folder = folder_inside(directory);
-    if (auto made = make_directory(folder); !made) return tl::unexpected(made.error());
-    auto name = free_name(folder, {}, reason, at);
-    if (!name) return tl::unexpected(name.error());
+    QUORATE_TRY(make_directory(folder));
+    auto name = QUORATE_TRY(free_name(folder, {}, reason, at));
     const bool prepared = present(folder / next);
-    auto made =
-        prepared ? move_durably(folder / next, folder / *name) : make_directory(folder / *name);
-    if (!made) return tl::unexpected(made.error());
-    return folder / *name;
+    QUORATE_TRY(prepared ? move_durably(folder / next, folder / name)
+                         : make_directory(folder / name));
+    return folder / name;
 }
 
 Result<fs::path> move_content(const WorkDirectory& directory, std::vector<std::string> names,
@@ -101,11 +98,10 @@ Result<fs::path> set_aside(const WorkDirectory& directory, const std::string& re
             directory.path.string());
     std::error_code error;
     if (fs::is_regular_file(directory.path, error)) return move_whole(directory, reason, at);
-    auto names = names_in(directory.path);
-    if (!names) return tl::unexpected(names.error());
-    std::erase(*names, inside);
-    if (names->empty()) return fs::path();
-    return stays(directory) ? move_content(directory, std::move(*names), reason, at)
+    auto names = QUORATE_TRY(names_in(directory.path));
+    std::erase(names, inside);
+    if (names.empty()) return fs::path();
+    return stays(directory) ? move_content(directory, std::move(names), reason, at)
                             : move_whole(directory, reason, at);
 }
 
@@ -135,10 +131,9 @@ bool is_newer(const Kept& one, const Kept& other) {
 }
 
 Result<std::vector<Kept>> kept_in(const fs::path& folder, const std::string& prefix) {
-    auto names = names_in(folder);
-    if (!names) return tl::unexpected(names.error());
+    auto names = QUORATE_TRY(names_in(folder));
     std::vector<Kept> all;
-    for (const std::string& name : *names)
+    for (const std::string& name : names)
         if (auto kept = kept_as(folder, name, prefix)) all.push_back(std::move(*kept));
     std::sort(all.begin(), all.end(), is_newer);
     return all;
@@ -151,13 +146,12 @@ Result<void> delete_kept(const fs::path& path) {
 }
 
 Result<void> finish_deletions(const fs::path& folder, const std::string& prefix) {
-    auto names = names_in(folder);
-    if (!names) return tl::unexpected(names.error());
-    for (const std::string& name : *names) {
+    auto names = QUORATE_TRY(names_in(folder));
+    for (const std::string& name : names) {
         if (!name.ends_with(doomed_suffix)) continue;
         const std::string former = name.substr(0, name.size() - doomed_suffix.size());
         if (!kept_as(folder, former, prefix)) continue;
-        if (auto removed = remove_tree(folder / name); !removed) return removed;
+        QUORATE_TRY(remove_tree(folder / name));
     }
     return {};
 }

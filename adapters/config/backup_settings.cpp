@@ -36,12 +36,10 @@ Result<BackupSettings> parse_backup_settings(std::string_view text, const std::s
 }
 
 Result<std::optional<BackupSettings>> read_backup_settings(const std::filesystem::path& file) {
-    const auto text = read_file(file);
-    if (!text) return tl::unexpected(text.error());
-    if (!*text) return std::optional<BackupSettings>();
-    auto settings = parse_backup_settings(**text, file);
-    if (!settings) return tl::unexpected(settings.error());
-    return std::optional(std::move(*settings));
+    const auto text = QUORATE_TRY(read_file(file));
+    if (!text) return std::optional<BackupSettings>();
+    auto settings = QUORATE_TRY(parse_backup_settings(*text, file));
+    return std::optional(std::move(settings));
 }
 
 Result<void> write_backup_settings(const std::filesystem::path& file,
@@ -54,33 +52,30 @@ Result<void> write_backup_settings(const std::filesystem::path& file,
                                  {"drill", settings.drill},
                                  {"encrypt_to", settings.encrypt_to},
                                  {"environment", settings.environment}};
-    if (auto made = make_directory(file.parent_path()); !made) return made;
+    QUORATE_TRY(make_directory(file.parent_path()));
     return replace_file(file,
                         json.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) + "\n");
 }
 
 Result<Variables> read_credentials(const std::filesystem::path& directory) {
-    const auto names = names_in(directory);
-    if (!names) return tl::unexpected(names.error());
+    const auto names = QUORATE_TRY(names_in(directory));
     Variables found;
-    for (const std::string& name : *names) {
+    for (const std::string& name : names) {
         if (name.ends_with(".tmp")) continue;  // replace_file is writing it
-        const auto text = read_file(directory / name);
-        if (!text) return tl::unexpected(text.error());
-        if (*text) found[name] = **text;
+        const auto text = QUORATE_TRY(read_file(directory / name));
+        if (text) found[name] = *text;
     }
     return found;
 }
 
 Result<void> write_credentials(const std::filesystem::path& directory, const Variables& wanted) {
-    const auto before = read_credentials(directory);
-    if (!before) return tl::unexpected(before.error());
-    if (*before == wanted) return {};
-    if (auto made = make_directory(directory); !made) return made;
+    const auto before = QUORATE_TRY(read_credentials(directory));
+    if (before == wanted) return {};
+    QUORATE_TRY(make_directory(directory));
     for (const auto& [name, value] : wanted)
-        if (const auto was = before->find(name); was == before->end() || was->second != value)
-            if (auto written = replace_file(directory / name, value); !written) return written;
-    for (const auto& [name, value] : *before)
+        if (const auto was = before.find(name); was == before.end() || was->second != value)
+            QUORATE_TRY(replace_file(directory / name, value));
+    for (const auto& [name, value] : before)
         if (!wanted.contains(name) && std::remove((directory / name).c_str()) != 0)
             return failed("delete", errno, directory / name);
     return {};
@@ -93,10 +88,9 @@ bool is_part_of_key(std::string_view name) {
 
 Result<Variables> store_variables(const BackupSettings& settings,
                                   const std::filesystem::path& directory) {
-    const auto credentials = read_credentials(directory);
-    if (!credentials) return credentials;
+    const auto credentials = QUORATE_TRY(read_credentials(directory));
     Variables all = settings.environment;
-    for (const auto& [name, value] : *credentials) {
+    for (const auto& [name, value] : credentials) {
         const bool is_read_there = name.starts_with("AWS_") || name.starts_with("RCLONE_") ||
                                    name == "SSL_CERT_FILE" || name.find('.') != std::string::npos;
         if (is_read_there)

@@ -266,15 +266,13 @@ Result<void> set(Choices& choices, const std::string& assignment) {
 Result<void> set_from_yaml(Choices& choices, const std::filesystem::path& file) {
     const auto text = read_file(file, yaml_bytes_max);
     if (!text) return refused("cannot be read: " + text.error().what, file);
-    const auto document =
-        load_yaml(text->value_or(""), file.string(), "; quote any value that begins with @ or *");
-    if (!document) return tl::unexpected(document.error());
-    if (document->IsNull()) return {};
-    if (!document->IsMap()) return refused("is not a mapping of keys to values", file);
+    const auto document = QUORATE_TRY(
+        load_yaml(text->value_or(""), file.string(), "; quote any value that begins with @ or *"));
+    if (document.IsNull()) return {};
+    if (!document.IsMap()) return refused("is not a mapping of keys to values", file);
     std::set<std::string> seen;
-    for (const auto& entry : *document)
-        if (auto done = set_entry(choices, file, entry.first, entry.second, seen); !done)
-            return done;
+    for (const auto& entry : document)
+        QUORATE_TRY(set_entry(choices, file, entry.first, entry.second, seen));
     return {};
 }
 

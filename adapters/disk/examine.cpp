@@ -235,8 +235,7 @@ Result<void> examine_parts(const Paths& paths, DiskReport& report) {
 }
 
 Result<void> examine_stopped(const Paths& paths, DiskReport& report) {
-    const auto sound = readable(examine_parts(paths, report), report);
-    if (!sound) return tl::unexpected(sound.error());
+    QUORATE_TRY(readable(examine_parts(paths, report), report));
     return {};
 }
 

@@ -150,9 +150,8 @@ std::vector<Place> all_places(const Volume& volume) {
 Result<std::vector<Kept>> kept_at(const std::vector<Place>& places) {
     std::vector<Kept> all;
     for (const Place& place : places) {
-        auto some = kept_in(place.folder, place.prefix);
-        if (!some) return some;
-        for (Kept& kept : *some) {
+        auto some = QUORATE_TRY(kept_in(place.folder, place.prefix));
+        for (Kept& kept : some) {
             auto size = QUORATE_TRY(allocated_below(kept.path));
             kept.bytes.value = size;
             if (const auto identity = identity_in(kept.path); identity && *identity)
@@ -173,12 +172,11 @@ Result<void> finish_deletions_at(const std::vector<Place>& places) {
 Result<std::vector<Kept>> prune(const std::vector<Place>& places, const Retention& retention,
                                 Instant now, const May& may) {
     QUORATE_TRY(finish_deletions_at(places));
-    auto all = kept_at(places);
-    if (!all) return all;
+    auto all = QUORATE_TRY(kept_at(places));
     std::vector<Kept> pruned;
     std::uint64_t bytes = 0;
-    for (std::size_t i = 0; i < all->size(); ++i) {
-        const Kept& one = (*all)[i];
+    for (std::size_t i = 0; i < all.size(); ++i) {
+        const Kept& one = all[i];
         bytes += one.bytes.value;  // deleted ones count too: above the limit, all older ones go
         const bool stays = now - one.at <= retention.age && bytes <= retention.bytes.value;
         if (i < retention.keep || stays) continue;
@@ -199,10 +197,9 @@ Result<bool> has_room(const fs::path& folder, Bytes wanted) {
 
 Result<std::vector<Kept>> free_space(const Volume& volume, Bytes wanted, const May& may) {
     const std::vector<Place> places = all_places(volume);
-    auto all = kept_at(places);
-    if (!all) return all;
+    auto all = QUORATE_TRY(kept_at(places));
     std::vector<Kept> deleted;
-    for (auto oldest = all->rbegin(); oldest != all->rend(); ++oldest) {
+    for (auto oldest = all.rbegin(); oldest != all.rend(); ++oldest) {
         const auto room = QUORATE_TRY(has_room(oldest->path.parent_path(), wanted));
         if (room) continue;
         if (!may()) break;

@@ -174,19 +174,16 @@ struct Client::Wire {
 
 Result<std::unique_ptr<Client>> Client::create(Endpoint endpoint, std::optional<Tls> tls,
                                                std::optional<Tls> peer_tls) {
-    auto url = parse_url_for(endpoint.client_url, tls);
-    if (!url) return tl::unexpected(url.error());
-    auto link = Link::create(*url, tls, std::move(endpoint.address), std::move(endpoint.login));
-    if (!link) return tl::unexpected(link.error());
+    auto url = QUORATE_TRY(parse_url_for(endpoint.client_url, tls));
+    auto link =
+        QUORATE_TRY(Link::create(url, tls, std::move(endpoint.address), std::move(endpoint.login)));
     if (!peer_tls) peer_tls = std::move(tls);
     std::optional<Url> peer_url;
     if (!endpoint.peer_url.empty()) {
-        auto parsed = parse_url_for(endpoint.peer_url, peer_tls);
-        if (!parsed) return tl::unexpected(parsed.error());
-        peer_url = std::move(*parsed);
+        peer_url = QUORATE_TRY(parse_url_for(endpoint.peer_url, peer_tls));
     }
     return std::unique_ptr<Client>(new Client(
-        std::make_unique<Wire>(Wire{std::move(*link), std::move(peer_url), std::move(peer_tls)})));
+        std::make_unique<Wire>(Wire{std::move(link), std::move(peer_url), std::move(peer_tls)})));
 }
 
 Client::Client(std::unique_ptr<Wire> wire) : wire_(std::move(wire)) {}

@@ -50,11 +50,9 @@ grpc::ChannelArguments channel_arguments() {
 }
 
 Result<std::string> read_pem(const std::filesystem::path& path) {
-    auto text = read_file(path);
-    if (!text) return tl::unexpected(text.error());
-    if (!*text || (*text)->empty())
-        return refused("this TLS client file is missing or empty", path);
-    return std::move(**text);
+    auto text = QUORATE_TRY(read_file(path));
+    if (!text || text->empty()) return refused("this TLS client file is missing or empty", path);
+    return std::move(*text);
 }
 
 Result<std::shared_ptr<grpc::ChannelCredentials>> credentials(const Url& url,
@@ -139,9 +137,7 @@ Result<std::unique_ptr<Link>> Link::create(Url url, std::optional<Tls> tls, std:
                                            std::optional<Login> login) {
     std::unique_ptr<Link> link(
         new Link(std::move(url), std::move(tls), std::move(address), std::move(login)));
-    auto channel = link->connect_by_files();
-    if (!channel) return tl::unexpected(channel.error());
-    link->channel_ = std::move(*channel);
+    link->channel_ = QUORATE_TRY(link->connect_by_files());
     return link;
 }
 
@@ -157,11 +153,10 @@ std::unique_ptr<Link> Link::another() {
 Result<Link::Channel> Link::connect_by_files() {
     auto now = stamps();
     if (!of_files_ || now != stamps_) {
-        auto allowed = credentials(url_, tls_);
-        if (!allowed) return tl::unexpected(allowed.error());
+        auto allowed = QUORATE_TRY(credentials(url_, tls_));
         if (stamps() != now) return unavailable("are being replaced", "certificates");
         stamps_ = std::move(now);
-        of_files_ = std::move(*allowed);
+        of_files_ = std::move(allowed);
     }
     return connect(of_files_);
 }

@@ -15,9 +15,8 @@ SnapshotFile::SnapshotFile(std::filesystem::path to, std::unique_ptr<FileWriter>
 SnapshotFile::~SnapshotFile() = default;
 
 Result<std::unique_ptr<SnapshotFile>> SnapshotFile::create(const std::filesystem::path& to) {
-    auto file = FileWriter::create(to, to.string() + ".part");
-    if (!file) return tl::unexpected(file.error());
-    return std::unique_ptr<SnapshotFile>(new SnapshotFile(to, std::move(*file)));
+    auto file = QUORATE_TRY(FileWriter::create(to, to.string() + ".part"));
+    return std::unique_ptr<SnapshotFile>(new SnapshotFile(to, std::move(file)));
 }
 
 Result<void> SnapshotFile::append(std::string_view blob) {
@@ -42,8 +41,8 @@ Result<void> SnapshotFile::check_trailer() {
 }
 
 Result<Bytes> SnapshotFile::finish() {
-    if (auto checked = check_trailer(); !checked) return tl::unexpected(checked.error());
-    if (auto finished = file_->finish(); !finished) return tl::unexpected(finished.error());
+    QUORATE_TRY(check_trailer());
+    QUORATE_TRY(file_->finish());
     return Bytes{size_};
 }
 

@@ -43,9 +43,8 @@ pb::AuthUserRequest with_password(const std::string& user, const std::string& pa
 
 Result<UserAdmin> UserAdmin::at(const ClientPort& port) {
     const Url url = QUORATE_TRY(parse_url(port.url));
-    auto link = Link::create(url, port.tls);
-    if (!link) return tl::unexpected(link.error());
-    return UserAdmin(std::move(*link), port.url);
+    auto link = QUORATE_TRY(Link::create(url, port.tls));
+    return UserAdmin(std::move(link), port.url);
 }
 
 Result<std::vector<std::string>> UserAdmin::users() const {

@@ -232,12 +232,11 @@ Result<void> export_to_file(const Source& source, const fs::path& file, EventSeq
 }
 
 Result<void> export_to_stream(const Source& source, std::ostream& stream, EventSeq from) {
-    auto written = export_as(source, from, [&](std::string_view bytes) -> Result<void> {
+    QUORATE_TRY(export_as(source, from, [&](std::string_view bytes) -> Result<void> {
         stream.write(bytes.data(), static_cast<std::streamsize>(bytes.size()));
         if (!stream) return unavailable("cannot write: the reader closed the stream", "the stream");
         return {};
-    });
-    if (!written) return written;
+    }));
     if (!stream.flush())
         return unavailable("cannot write: the reader closed the stream", "the stream");
     return {};

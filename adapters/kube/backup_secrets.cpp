@@ -28,32 +28,30 @@ Result<void> ensure_backup_key(const Client& client, const Names& names,
     const pki::SigningKey own = pki::read_signing_key(file).value_or(pki::SigningKey());
     auto answer = client.get(resource, Read::quorum, deadline);
     if (answer && answer->status == 404) {
-        const auto key = own.pem.empty() ? pki::new_signing_key() : Result<pki::SigningKey>(own);
-        if (!key) return tl::unexpected(key.error());
+        const auto key =
+            QUORATE_TRY(own.pem.empty() ? pki::new_signing_key() : Result<pki::SigningKey>(own));
         const Json secret =
-            new_secret(resource, names, "Opaque", {{pki::signing_key_file, to_base64(key->pem)}});
+            new_secret(resource, names, "Opaque", {{pki::signing_key_file, to_base64(key.pem)}});
         answer = client.create(resource, secret, deadline);
         if (answer && answer->status == 409) answer = client.get(resource, Read::quorum, deadline);
     }
     if ((!answer || !answer->ok()) && !own.pem.empty()) return {};
     if (!answer) return tl::unexpected(answer.error());
     if (!answer->ok()) return tl::unexpected(failure_of(*answer, resource));
-    const auto shared = pki::parse_signing_key(decoded_data(answer->body)[pki::signing_key_file],
-                                               to_text(resource));
-    if (!shared) return tl::unexpected(shared.error());
-    return shared->pem == own.pem ? Result<void>() : replace_file(file, shared->pem);
+    const auto shared = QUORATE_TRY(pki::parse_signing_key(
+        decoded_data(answer->body)[pki::signing_key_file], to_text(resource)));
+    return shared.pem == own.pem ? Result<void>() : replace_file(file, shared.pem);
 }
 
 Result<std::map<std::string, std::string>> read_secret(const Client& client, const Names& names,
                                                        const std::string& name, Span deadline) {
     const Resource resource{"v1", "secrets", names.space, name};
-    const auto answer = client.get(resource, Read::quorum, deadline);
-    if (!answer) return tl::unexpected(answer.error());
-    if (answer->status == 404)
+    const auto answer = QUORATE_TRY(client.get(resource, Read::quorum, deadline));
+    if (answer.status == 404)
         return refused("does not exist; create it, or correct quorate.backup.credentials",
                        to_text(resource));
-    if (!answer->ok()) return tl::unexpected(failure_of(*answer, resource));
-    return decoded_data(answer->body);
+    if (!answer.ok()) return tl::unexpected(failure_of(answer, resource));
+    return decoded_data(answer.body);
 }
 
 }  // namespace quorate::kube

@@ -236,8 +236,7 @@ struct Client::Connections {
     Result<Answer> call_once(const Call& call) {
         Handle handle = take();
         char error[CURL_ERROR_SIZE] = "";
-        auto headers = prepare(handle.get(), call, error);
-        if (!headers) return tl::unexpected(headers.error());
+        auto headers = QUORATE_TRY(prepare(handle.get(), call, error));
         std::string text;
         curl_easy_setopt(handle.get(), CURLOPT_WRITEFUNCTION, keep);
         curl_easy_setopt(handle.get(), CURLOPT_WRITEDATA, &text);
@@ -326,8 +325,7 @@ Result<Answer> Client::watch(const Resource& resource, const std::string& resour
     call.deadline = length + seconds(10);
     Handle handle = connections_->take();
     char error[CURL_ERROR_SIZE] = "";
-    auto headers = connections_->prepare(handle.get(), call, error);
-    if (!headers) return tl::unexpected(headers.error());
+    auto headers = QUORATE_TRY(connections_->prepare(handle.get(), call, error));
 
     std::optional<Answer> refusal;  // in the stream, or as a plain answer
     Lines lines{{}, [&](const std::string& line) {

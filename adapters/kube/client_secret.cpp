@@ -41,10 +41,9 @@ Result<void> ensure_client_secret(const Client& client, const Names& names, cons
                                   const pki::Ca& ca, Instant now, Span deadline,
                                   const std::optional<std::string>& common_name) {
     const Resource resource = client_secret_of(names, name);
-    const auto found = client.get(resource, Read::quorum, deadline);
-    if (!found) return tl::unexpected(found.error());
-    if (!found->ok() && found->status != 404) return tl::unexpected(failure_of(*found, resource));
-    Json secret = found->ok() ? found->body : empty_client_secret(names, resource);
+    const auto found = QUORATE_TRY(client.get(resource, Read::quorum, deadline));
+    if (!found.ok() && found.status != 404) return tl::unexpected(failure_of(found, resource));
+    Json secret = found.ok() ? found.body : empty_client_secret(names, resource);
     if (text_field(secret, "/metadata/labels/app.kubernetes.io~1managed-by") != "quorate" ||
         text_field(secret, "/metadata/labels/app.kubernetes.io~1instance") != names.statefulset)
         return refused(
@@ -53,18 +52,16 @@ Result<void> ensure_client_secret(const Client& client, const Names& names, cons
     if (is_ahead_of(secret, ca)) return {};
 
     const pki::Credentials held = credentials_in(secret);
-    const auto wanted = pki::renewed(held, common_name, ca, now);
-    if (!wanted) return tl::unexpected(wanted.error());
-    if (*wanted == held) return {};
+    const auto wanted = QUORATE_TRY(pki::renewed(held, common_name, ca, now));
+    if (wanted == held) return {};
     secret[Json::json_pointer(ca_revision)] = std::to_string(ca.revision);
-    secret["data"]["ca.crt"] = to_base64(wanted->cas);
-    secret["data"]["tls.crt"] = to_base64(wanted->certificate);
-    secret["data"]["tls.key"] = to_base64(wanted->key);
-    const auto written = found->ok() ? client.replace(resource, secret, deadline)
-                                     : client.create(resource, secret, deadline);
-    if (!written) return tl::unexpected(written.error());
-    if (written->ok() || written->status == 409) return {};  // 409: another agent was first
-    return tl::unexpected(failure_of(*written, resource));
+    secret["data"]["ca.crt"] = to_base64(wanted.cas);
+    secret["data"]["tls.crt"] = to_base64(wanted.certificate);
+    secret["data"]["tls.key"] = to_base64(wanted.key);
+    const auto written = QUORATE_TRY(found.ok() ? client.replace(resource, secret, deadline)
+                                                : client.create(resource, secret, deadline));
+    if (written.ok() || written.status == 409) return {};  // 409: another agent was first
+    return tl::unexpected(failure_of(written, resource));
 }
 
 }  // namespace quorate::kube

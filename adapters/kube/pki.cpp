@@ -41,9 +41,8 @@ Result<std::optional<Ca>> ca_from(const Result<Answer>& answer, const Resource& 
     if (!answer) return tl::unexpected(answer.error());
     if (answer->status == 404) return std::optional<Ca>();
     if (!answer->ok()) return tl::unexpected(failure_of(*answer, resource));
-    auto ca = ca_in(answer->body, to_text(resource));
-    if (!ca) return tl::unexpected(ca.error());
-    return std::optional(std::move(*ca));
+    auto ca = QUORATE_TRY(ca_in(answer->body, to_text(resource)));
+    return std::optional(std::move(ca));
 }
 
 // A volume with an earlier step of the same CA takes this one. A volume with a later step
@@ -98,10 +97,9 @@ namespace {
 // one, each member that starts later would be locked out.
 Result<void> may_make_ca(const Client& client, const Names& names, Span deadline) {
     const Resource record = record_of(names);
-    const auto answer = client.get(record, Read::quorum, deadline);
-    if (!answer) return tl::unexpected(answer.error());
-    if (answer->status == 404) return {};
-    if (!answer->ok()) return tl::unexpected(failure_of(*answer, record));
+    const auto answer = QUORATE_TRY(client.get(record, Read::quorum, deadline));
+    if (answer.status == 404) return {};
+    if (!answer.ok()) return tl::unexpected(failure_of(answer, record));
     return unavailable(
         "is missing, but the cluster exists; an agent with the CA on its volume recreates the "
         "Secret within a minute; otherwise restore it from a copy",
@@ -113,35 +111,30 @@ Result<void> may_make_ca(const Client& client, const Names& names, Span deadline
 Result<void> ensure_ca(const Client& client, const Names& names, const fs::path& dir,
                        Span deadline) {
     const Resource resource = ca_secret_of(names);
-    const auto own = pki::read_ca(dir);
-    if (!own) return tl::unexpected(own.error());
+    const auto own = QUORATE_TRY(pki::read_ca(dir));
     auto answer = client.get(resource, Read::quorum, deadline);
-    if (is_silent(answer) && *own) return {};
+    if (is_silent(answer) && own) return {};
     if (answer && answer->status == 404) {
-        if (!*own)
-            if (auto may = may_make_ca(client, names, deadline); !may) return may;
+        if (!own) QUORATE_TRY(may_make_ca(client, names, deadline));
         // If the Secret was lost, it is created again from the CA on this volume.
-        const auto ca = *own ? Result<Ca>(**own) : pki::make_ca();
-        if (!ca) return tl::unexpected(ca.error());
-        const Json secret = new_secret(resource, names, "Opaque", data_of(*ca));
+        const auto ca = QUORATE_TRY(own ? Result<Ca>(*own) : pki::make_ca());
+        const Json secret = new_secret(resource, names, "Opaque", data_of(ca));
         answer = client.create(resource, secret, deadline);
         if (answer && answer->status == 409) answer = client.get(resource, Read::quorum, deadline);
     }
-    const auto in_secret = ca_from(answer, resource);
-    if (!in_secret) return tl::unexpected(in_secret.error());
-    if (!*in_secret) return unavailable("was deleted a moment ago", to_text(resource));
-    return take(dir, *own, **in_secret, resource);
+    const auto in_secret = QUORATE_TRY(ca_from(answer, resource));
+    if (!in_secret) return unavailable("was deleted a moment ago", to_text(resource));
+    return take(dir, own, *in_secret, resource);
 }
 
 Result<void> take_ca(const Client& client, const Names& names, const fs::path& dir, Span deadline) {
     const Resource resource = ca_secret_of(names);
-    const auto in_secret = ca_from(client.get(resource, Read::quorum, deadline), resource);
-    if (!in_secret) return tl::unexpected(in_secret.error());
-    if (!*in_secret)
+    const auto in_secret =
+        QUORATE_TRY(ca_from(client.get(resource, Read::quorum, deadline), resource));
+    if (!in_secret)
         return refused("is missing; the next agent to start recreates it", to_text(resource));
-    const auto own = pki::read_ca(dir);
-    if (!own) return tl::unexpected(own.error());
-    return take(dir, *own, **in_secret, resource);
+    const auto own = QUORATE_TRY(pki::read_ca(dir));
+    return take(dir, own, *in_secret, resource);
 }
 
 Result<void> advance_ca(pki::RolloutPoint point, OperationId rollout, const Client& client,

@@ -121,19 +121,16 @@ ApiStore::ApiStore(std::shared_ptr<const Client> client, Names names, Ordinal se
 
 Result<std::optional<Desired>> ApiStore::desired() {
     const Resource resource = statefulset_of(names_);
-    auto object = found(client_->get(resource, Read::quorum, deadline_), resource);
-    if (!object) return tl::unexpected(object.error());
-    if (object->is_null()) return std::optional<Desired>();
-    auto desired = desired_in(*object, names_);
-    if (!desired) return tl::unexpected(desired.error());
-    return std::optional(*desired);
+    auto object = QUORATE_TRY(found(client_->get(resource, Read::quorum, deadline_), resource));
+    if (object.is_null()) return std::optional<Desired>();
+    auto desired = QUORATE_TRY(desired_in(object, names_));
+    return std::optional(desired);
 }
 
 Result<std::optional<ClusterRecord>> ApiStore::record() {
     const Resource resource = record_of(names_);
-    auto object = found(client_->get(resource, Read::quorum, deadline_), resource);
-    if (!object) return tl::unexpected(object.error());
-    return saw(*object);
+    auto object = QUORATE_TRY(found(client_->get(resource, Read::quorum, deadline_), resource));
+    return saw(object);
 }
 
 Result<std::optional<ClusterRecord>> ApiStore::saw(const Json& object) {
@@ -155,52 +152,46 @@ Result<Swapped> ApiStore::swap(const WriteRecord& write) {
         seen_.is_unknown();
     }
     const Resource resource = record_of(names_);
-    const auto before = found(client_->get(resource, Read::quorum, deadline_), resource);
-    if (!before) return tl::unexpected(before.error());
-    return write_over(*before, write);
+    const auto before =
+        QUORATE_TRY(found(client_->get(resource, Read::quorum, deadline_), resource));
+    return write_over(before, write);
 }
 
 Result<Swapped> ApiStore::write_over(Json object, const WriteRecord& write) {
     const Resource resource = record_of(names_);
-    const auto now = saw(object);
-    if (!now) return tl::unexpected(now.error());
-    if ((*now ? (*now)->revision : RecordRevision{}) != write.expected) return Swapped{true, *now};
+    const auto now = QUORATE_TRY(saw(object));
+    if ((now ? now->revision : RecordRevision{}) != write.expected) return Swapped{true, now};
     if (write.fence.value != 0) {
-        auto lease = read_lease();
-        if (!lease) return tl::unexpected(lease.error());
-        if (write.fence < lease->fence || (*now && write.fence < (*now)->fence))
-            return Swapped{true, *now};
+        auto lease = QUORATE_TRY(read_lease());
+        if (write.fence < lease.fence || (now && write.fence < now->fence))
+            return Swapped{true, now};
     }
     const bool is_new = object.is_null();
     if (is_new)
         object = {{"apiVersion", "v1"},
                   {"kind", "ConfigMap"},
                   {"metadata", metadata_of(resource, names_)}};
-    const auto text = seal_.close(write.record);
-    if (!text) return tl::unexpected(text.error());
-    object["data"][record_key] = *text;
-    auto answer = is_new ? client_->create(resource, object, deadline_)
-                         : client_->replace(resource, object, deadline_);
-    if (!answer) return tl::unexpected(answer.error());
-    if (answer->ok()) {
+    const auto text = QUORATE_TRY(seal_.close(write.record));
+    object["data"][record_key] = text;
+    auto answer = QUORATE_TRY(is_new ? client_->create(resource, object, deadline_)
+                                     : client_->replace(resource, object, deadline_));
+    if (answer.ok()) {
         // Keeps the object as the API server returned it. The next write starts from it.
-        static_cast<void>(saw(answer->body).has_value());
+        static_cast<void>(saw(answer.body).has_value());
         return Swapped{false, write.record};
     }
     // A record that was deleted meanwhile is a conflict, too.
-    if (answer->status != 409 && answer->status != 404)
-        return tl::unexpected(failure_of(*answer, resource));
-    auto moved_on = record();
-    if (!moved_on) return tl::unexpected(moved_on.error());
-    return Swapped{true, std::move(*moved_on)};
+    if (answer.status != 409 && answer.status != 404)
+        return tl::unexpected(failure_of(answer, resource));
+    auto moved_on = QUORATE_TRY(record());
+    return Swapped{true, std::move(moved_on)};
 }
 
 Result<ApiStore::Lease> ApiStore::read_lease() {
     const Resource resource = authority_of(names_);
-    auto object = found(client_->get(resource, Read::quorum, deadline_), resource);
-    if (!object) return tl::unexpected(object.error());
+    auto object = QUORATE_TRY(found(client_->get(resource, Read::quorum, deadline_), resource));
     Lease lease;
-    lease.object = std::move(*object);
+    lease.object = std::move(object);
     if (!lease.object.is_null()) {
         lease.holder = text_field(lease.object, "/spec/holderIdentity");
         lease.fence =
@@ -240,31 +231,29 @@ Result<void> ApiStore::write_lease(const Lease& before, const std::string& holde
         spec["leaseDurationSeconds"] = (ttl.us + 999'999) / 1'000'000;
     else
         spec.erase("leaseDurationSeconds");
-    auto answer = before.object.is_null() ? client_->create(resource, object, deadline_)
-                                          : client_->replace(resource, object, deadline_);
-    if (!answer) return tl::unexpected(answer.error());
-    if (answer->status == 409)
+    auto answer =
+        QUORATE_TRY(before.object.is_null() ? client_->create(resource, object, deadline_)
+                                            : client_->replace(resource, object, deadline_));
+    if (answer.status == 409)
         return refused("was modified concurrently by another client", to_text(resource));
-    if (!answer->ok()) return tl::unexpected(failure_of(*answer, resource));
+    if (!answer.ok()) return tl::unexpected(failure_of(answer, resource));
     saw_holder(holder);
     return {};
 }
 
 Result<Fence> ApiStore::acquire(Span ttl) {
-    auto lease = read_lease();
-    if (!lease) return tl::unexpected(lease.error());
-    const bool free = lease->holder.empty() || lease->holder == own_name();
-    if (!free && !has_run_out(*lease, ttl))
-        return refused("is held by " + lease->holder, to_text(authority_of(names_)));
+    auto lease = QUORATE_TRY(read_lease());
+    const bool free = lease.holder.empty() || lease.holder == own_name();
+    if (!free && !has_run_out(lease, ttl))
+        return refused("is held by " + lease.holder, to_text(authority_of(names_)));
     // A deleted lease counts from one again. The record still has the last fence.
     auto known = record();
     if (!known && known.error().kind != FailureKind::refused) return tl::unexpected(known.error());
     const Fence recorded = known && *known ? (*known)->fence : Fence{};
-    const bool plausible = lease->fence.value <= recorded.value + fences_skipped_max;
-    const Fence fence{(plausible ? std::max(lease->fence, recorded) : recorded).value + 1};
+    const bool plausible = lease.fence.value <= recorded.value + fences_skipped_max;
+    const Fence fence{(plausible ? std::max(lease.fence, recorded) : recorded).value + 1};
     const Instant asked_at = clock::since_boot();
-    if (auto written = write_lease(*lease, own_name(), fence, ttl, true); !written)
-        return tl::unexpected(written.error());
+    QUORATE_TRY(write_lease(lease, own_name(), fence, ttl, true));
     const std::lock_guard guard(mutex_);
     held_ = fence;
     held_until_ = asked_at + ttl;
@@ -272,12 +261,11 @@ Result<Fence> ApiStore::acquire(Span ttl) {
 }
 
 Result<void> ApiStore::renew(Fence fence, Span ttl) {
-    auto lease = read_lease();
-    if (!lease) return tl::unexpected(lease.error());
-    if (lease->fence != fence || lease->holder != own_name())
+    auto lease = QUORATE_TRY(read_lease());
+    if (lease.fence != fence || lease.holder != own_name())
         return refused("was taken by another agent", to_text(authority_of(names_)));
     const Instant asked_at = clock::since_boot();
-    if (auto written = write_lease(*lease, own_name(), fence, ttl, false); !written) return written;
+    QUORATE_TRY(write_lease(lease, own_name(), fence, ttl, false));
     const std::lock_guard guard(mutex_);
     held_ = fence;
     held_until_ = asked_at + ttl;
@@ -289,10 +277,9 @@ Result<void> ApiStore::release(Fence fence) {
         const std::lock_guard guard(mutex_);
         if (held_ == fence) held_ = Fence{};
     }
-    auto lease = read_lease();
-    if (!lease) return tl::unexpected(lease.error());
-    if (lease->fence != fence || lease->holder != own_name()) return {};
-    return write_lease(*lease, "", fence, Span{}, false);
+    auto lease = QUORATE_TRY(read_lease());
+    if (lease.fence != fence || lease.holder != own_name()) return {};
+    return write_lease(lease, "", fence, Span{}, false);
 }
 
 Result<bool> ApiStore::holds(Fence fence, Span margin) {
@@ -300,9 +287,8 @@ Result<bool> ApiStore::holds(Fence fence, Span margin) {
         const std::lock_guard guard(mutex_);
         if (held_ != fence || clock::since_boot() + margin >= held_until_) return false;
     }
-    auto lease = read_lease();
-    if (!lease) return tl::unexpected(lease.error());
-    return lease->holder == own_name() && lease->fence == fence;
+    auto lease = QUORATE_TRY(read_lease());
+    return lease.holder == own_name() && lease.fence == fence;
 }
 
 std::optional<Ordinal> ApiStore::holder() {

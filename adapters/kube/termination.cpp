@@ -20,17 +20,16 @@ Termination::Termination(std::shared_ptr<const Client> client, Names names, Ordi
 
 Result<StopTerms> Termination::terms() {
     const Resource resource = statefulset_of(names_);
-    const auto answer = client_->get(resource, Read::quorum, termination_call_deadline);
-    if (!answer) return tl::unexpected(answer.error());
-    if (answer->status == 401 || answer->status == 403)
-        return without_rights(failure_of(*answer, resource));
-    if (!answer->ok() && answer->status != 404)
-        return tl::unexpected(failure_of(*answer, resource));
+    const auto answer =
+        QUORATE_TRY(client_->get(resource, Read::quorum, termination_call_deadline));
+    if (answer.status == 401 || answer.status == 403)
+        return without_rights(failure_of(answer, resource));
+    if (!answer.ok() && answer.status != 404) return tl::unexpected(failure_of(answer, resource));
     answered_at_ = clock::since_boot();
     if (namespace_is_being_deleted()) return StopTerms{StopTiming::at_once, std::nullopt};
-    if (answer->status == 404) return StopTerms{StopTiming::now, std::nullopt};
+    if (answer.status == 404) return StopTerms{StopTiming::now, std::nullopt};
 
-    const Json& statefulset = answer->body;
+    const Json& statefulset = answer.body;
     const Desired desired = QUORATE_TRY(desired_in(statefulset, names_));
     const bool comes_back = field(statefulset, "/metadata/deletionTimestamp").is_null() &&
                             self_.value < desired.replicas;

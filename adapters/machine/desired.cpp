@@ -19,10 +19,9 @@ auto wrong(const std::string& what, const std::filesystem::path& path) {
 }  // namespace
 
 Result<std::optional<Desired>> read_desired(const std::filesystem::path& path) {
-    auto content = read_file(path);
-    if (!content) return tl::unexpected(content.error());
-    if (!*content) return std::optional<Desired>();
-    const auto json = parse_json(**content);
+    auto content = QUORATE_TRY(read_file(path));
+    if (!content) return std::optional<Desired>();
+    const auto json = parse_json(*content);
     const auto& replicas = json.is_object() ? json.value("replicas", nlohmann::json()) : json;
     const auto policy = json.is_object() ? json.value("policy", nlohmann::json()) : json;
     if (!replicas.is_number_unsigned() || replicas.get<std::uint64_t>() > limits::replicas_max)
@@ -46,8 +45,7 @@ Result<void> write_desired(const std::filesystem::path& path, const Desired& des
         {"replicas", desired.replicas},
         {"policy", desired.policy == PodManagement::ordered ? "ordered" : "parallel"}};
     if (desired.vacant != 0) json.emplace("vacant", desired.vacant);
-    auto lock = FileLock::wait(path.string() + ".lock");
-    if (!lock) return tl::unexpected(lock.error());
+    auto lock = QUORATE_TRY(FileLock::wait(path.string() + ".lock"));
     return replace_file(path, json.dump() + "\n");
 }
 

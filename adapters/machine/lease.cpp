@@ -25,11 +25,10 @@ std::string boot_id() {
 }
 
 Result<Content> read(const std::filesystem::path& path) {
-    auto text = read_file(path);
-    if (!text) return tl::unexpected(text.error());
+    auto text = QUORATE_TRY(read_file(path));
     Content content;
-    if (!*text) return content;
-    const auto json = parse_json(**text);
+    if (!text) return content;
+    const auto json = parse_json(*text);
     if (!json.is_object() || !json.value("fence", nlohmann::json()).is_number_unsigned())
         return refused("is not a valid lease file; stop all agents, then move it elsewhere", path);
     content.fence = Fence{json.at("fence").get<std::uint64_t>()};
@@ -58,56 +57,47 @@ std::filesystem::path lock_of(const std::filesystem::path& path) { return path.s
 }  // namespace
 
 Result<Fence> Lease::acquire(Span ttl) const {
-    auto lock = FileLock::wait(lock_of(path_));
-    if (!lock) return tl::unexpected(lock.error());
-    auto content = read(path_);
-    if (!content) return tl::unexpected(content.error());
-    if (is_live(*content) && content->holder != self_)
-        return refused("is held by replica " + std::to_string(content->holder->value), path_);
-    Content next{self_, Fence{content->fence.value + 1}, clock::since_boot() + ttl, boot_id()};
-    if (auto written = write(path_, next); !written) return tl::unexpected(written.error());
+    auto lock = QUORATE_TRY(FileLock::wait(lock_of(path_)));
+    auto content = QUORATE_TRY(read(path_));
+    if (is_live(content) && content.holder != self_)
+        return refused("is held by replica " + std::to_string(content.holder->value), path_);
+    Content next{self_, Fence{content.fence.value + 1}, clock::since_boot() + ttl, boot_id()};
+    QUORATE_TRY(write(path_, next));
     return next.fence;
 }
 
 Result<void> Lease::renew(Fence fence, Span ttl) const {
-    auto lock = FileLock::wait(lock_of(path_));
-    if (!lock) return tl::unexpected(lock.error());
-    auto content = read(path_);
-    if (!content) return tl::unexpected(content.error());
-    if (content->fence != fence || content->holder != self_)
+    auto lock = QUORATE_TRY(FileLock::wait(lock_of(path_)));
+    auto content = QUORATE_TRY(read(path_));
+    if (content.fence != fence || content.holder != self_)
         return refused("was taken by another agent", path_);
-    content->expires = clock::since_boot() + ttl;
-    content->boot = boot_id();
-    return write(path_, *content);
+    content.expires = clock::since_boot() + ttl;
+    content.boot = boot_id();
+    return write(path_, content);
 }
 
 Result<void> Lease::release(Fence fence) const {
-    auto lock = FileLock::wait(lock_of(path_));
-    if (!lock) return tl::unexpected(lock.error());
-    auto content = read(path_);
-    if (!content) return tl::unexpected(content.error());
-    if (content->fence != fence || content->holder != self_) return {};
-    content->holder.reset();
-    return write(path_, *content);
+    auto lock = QUORATE_TRY(FileLock::wait(lock_of(path_)));
+    auto content = QUORATE_TRY(read(path_));
+    if (content.fence != fence || content.holder != self_) return {};
+    content.holder.reset();
+    return write(path_, content);
 }
 
 Result<bool> Lease::holds(Fence fence, Span margin) const {
-    auto content = read(path_);
-    if (!content) return tl::unexpected(content.error());
-    return is_live(*content) && content->holder == self_ && content->fence == fence &&
-           clock::since_boot() + margin < content->expires;
+    auto content = QUORATE_TRY(read(path_));
+    return is_live(content) && content.holder == self_ && content.fence == fence &&
+           clock::since_boot() + margin < content.expires;
 }
 
 Result<Fence> Lease::latest() const {
-    auto content = read(path_);
-    if (!content) return tl::unexpected(content.error());
-    return content->fence;
+    auto content = QUORATE_TRY(read(path_));
+    return content.fence;
 }
 
 Result<std::optional<Ordinal>> Lease::holder() const {
-    auto content = read(path_);
-    if (!content) return tl::unexpected(content.error());
-    return is_live(*content) ? content->holder : std::nullopt;
+    auto content = QUORATE_TRY(read(path_));
+    return is_live(content) ? content.holder : std::nullopt;
 }
 
 }  // namespace quorate::machine

@@ -18,20 +18,16 @@ Result<std::optional<ClusterRecord>> read_record(const std::filesystem::path& pa
 Result<Swapped> swap_record(const std::filesystem::path& path,
                             const std::filesystem::path& lease_path, const WriteRecord& write,
                             const Seal& seal) {
-    auto lock = FileLock::wait(path.string() + ".lock");
-    if (!lock) return tl::unexpected(lock.error());
-    auto now = read_record(path, seal);
-    if (!now) return tl::unexpected(now.error());
-    const RecordRevision revision = *now ? (*now)->revision : RecordRevision{};
-    if (revision != write.expected) return Swapped{true, std::move(*now)};
+    auto lock = QUORATE_TRY(FileLock::wait(path.string() + ".lock"));
+    auto now = QUORATE_TRY(read_record(path, seal));
+    const RecordRevision revision = now ? now->revision : RecordRevision{};
+    if (revision != write.expected) return Swapped{true, std::move(now)};
     if (write.fence.value != 0) {
-        auto latest = Lease(lease_path, Ordinal{}).latest();
-        if (!latest) return tl::unexpected(latest.error());
-        if (write.fence < *latest) return Swapped{true, std::move(*now)};
+        auto latest = QUORATE_TRY(Lease(lease_path, Ordinal{}).latest());
+        if (write.fence < latest) return Swapped{true, std::move(now)};
     }
-    const auto text = seal.close(write.record);
-    if (!text) return tl::unexpected(text.error());
-    if (auto written = replace_file(path, *text); !written) return tl::unexpected(written.error());
+    const auto text = QUORATE_TRY(seal.close(write.record));
+    QUORATE_TRY(replace_file(path, text));
     return Swapped{false, write.record};
 }
 

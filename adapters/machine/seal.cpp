@@ -55,9 +55,8 @@ struct Seal::Shared {
         if (!error) files = {set / "key", set / "next.key", set / "former.key"};
         std::vector<std::string> keys;
         for (const std::filesystem::path& file : files) {
-            auto text = read_file(file);
-            if (!text) return tl::unexpected(text.error());
-            std::string secret = text->value_or("");
+            auto text = QUORATE_TRY(read_file(file));
+            std::string secret = text.value_or("");
             // A Secret and a file may differ in their line ends.
             std::erase_if(secret, [](unsigned char c) { return std::isspace(c) != 0; });
             if (!secret.empty()) keys.push_back(hmac_sha256(secret, "quorate cluster record"));
@@ -84,18 +83,16 @@ Seal::Seal(std::filesystem::path pki, std::function<void(const std::string&)> wa
 Result<std::string> Seal::close(const ClusterRecord& record) const {
     std::string text = wire::to_json(record);
     if (!shared_) return text;
-    const auto keys = shared_->keys();
-    if (!keys) return tl::unexpected(keys.error());
+    const auto keys = QUORATE_TRY(shared_->keys());
     text.resize(text.rfind("\n}"));
-    return text + signature_of(text, keys->front()) + "\n";
+    return text + signature_of(text, keys.front()) + "\n";
 }
 
 Result<std::optional<ClusterRecord>> Seal::open(const std::string& text,
                                                 const std::string& where) const {
     if (shared_) {
-        const auto keys = shared_->keys();
-        if (!keys) return tl::unexpected(keys.error());
-        if (std::none_of(keys->begin(), keys->end(),
+        const auto keys = QUORATE_TRY(shared_->keys());
+        if (std::none_of(keys.begin(), keys.end(),
                          [&](const std::string& key) { return is_signed_with(text, key); })) {
             shared_->warn_of(text, where);
             return std::optional<ClusterRecord>();

@@ -44,12 +44,11 @@ Result<void> find_in_list(ObjectStore& store, const Sample& sample) {
 Result<void> compare(ObjectStore& store, const Sample& sample, std::uint64_t offset) {
     const auto differs = refused("the data read back differs from what was written", sample.name);
     std::uint64_t next = offset;
-    auto read = store.read_from(sample.name, offset, [&](std::string_view bytes) -> Result<void> {
+    QUORATE_TRY(store.read_from(sample.name, offset, [&](std::string_view bytes) -> Result<void> {
         for (const char byte : bytes)
             if (next == sample.size || byte != sample.at(next++)) return differs;
         return {};
-    });
-    if (!read) return read;
+    }));
     return next == sample.size ? Result<void>() : differs;
 }
 

@@ -85,14 +85,13 @@ Result<bool> run_rclone(Words arguments, const Words& paths, Sink to = ignore_ou
 // nullopt: there is no such object. In a bucket, rclone takes any unknown name for a directory.
 Result<std::optional<std::uint64_t>> size_at(const std::string& path) {
     std::string text;
-    const auto found = run_rclone({"lsjson", "--stat", "--no-modtime", "--no-mimetype"}, {path},
-                                  [&](std::string_view bytes) {
-                                      if (text.size() < rclone_line_max) text += bytes;
-                                      return Result<void>();
-                                  });
-    if (!found) return tl::unexpected(found.error());
+    const auto found = QUORATE_TRY(run_rclone({"lsjson", "--stat", "--no-modtime", "--no-mimetype"},
+                                              {path}, [&](std::string_view bytes) {
+                                                  if (text.size() < rclone_line_max) text += bytes;
+                                                  return Result<void>();
+                                              }));
     const nlohmann::json entry = parse_json(text);
-    if (!*found || field(entry, "/IsDir") == true) return std::nullopt;
+    if (!found || field(entry, "/IsDir") == true) return std::nullopt;
     if (!field(entry, "/Size").is_number_unsigned())
         return refused("rclone does not know the object's size; use another kind of remote",
                        std::string(through_rclone) + path);
@@ -149,9 +148,8 @@ class Rclone final : public ObjectStore {
             return {};
         };
         // A folder that does not exist is made by the first upload.
-        const auto found =
-            run_rclone({"lsf", "--files-only", "--format=sp", "--separator=;"}, {folder_}, take);
-        if (!found) return tl::unexpected(found.error());
+        QUORATE_TRY(
+            run_rclone({"lsf", "--files-only", "--format=sp", "--separator=;"}, {folder_}, take));
         return sorted_by_name(std::move(all));
     }
 
@@ -162,12 +160,11 @@ class Rclone final : public ObjectStore {
     Result<void> read_from(const std::string& name, std::uint64_t offset, const Sink& to) override {
         const auto size = QUORATE_TRY(size_at(folder_ + name));
         if (!size) return refused("the object does not exist", url_of(name));
-        const auto found = run_rclone({"cat", "--offset=" + std::to_string(offset)},
-                                      {folder_ + name}, [&](std::string_view bytes) {
-                                          offset += bytes.size();
-                                          return to(bytes);
-                                      });
-        if (!found) return tl::unexpected(found.error());
+        QUORATE_TRY(run_rclone({"cat", "--offset=" + std::to_string(offset)}, {folder_ + name},
+                               [&](std::string_view bytes) {
+                                   offset += bytes.size();
+                                   return to(bytes);
+                               }));
         if (offset == *size) return {};
         return unavailable("rclone did not deliver the whole object; try again", url_of(name));
     }
@@ -203,8 +200,7 @@ Result<std::unique_ptr<ObjectStore>> open_rclone(const std::string& url) {
     if (colon == std::string::npos || folder.find('/') < colon)
         return refused("does not specify a remote; use rclone:REMOTE:path", url);
     if (colon + 1 < folder.size() && !folder.ends_with('/')) folder += '/';
-    auto program = ProgramFilter::start({"rclone", "version"}, ignore_output);
-    if (!program) return tl::unexpected(program.error());
+    auto program = QUORATE_TRY(ProgramFilter::start({"rclone", "version"}, ignore_output));
     return std::make_unique<Rclone>(std::move(folder));
 }
 

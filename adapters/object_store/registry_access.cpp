@@ -58,13 +58,12 @@ Result<std::string> ask_helper(const std::string& helper, const std::string& hos
         return refused("names an invalid credential helper; log in again", "config.json");
     const std::string name = "docker-credential-" + helper;
     std::string output;
-    auto program = ProgramFilter::start({name, "get"}, [&](std::string_view bytes) {
+    auto program = QUORATE_TRY(ProgramFilter::start({name, "get"}, [&](std::string_view bytes) {
         if (output.size() < small_file_max) output += bytes;
         return Result<void>();
-    });
-    if (!program) return tl::unexpected(program.error());
-    auto done = (*program)->write(server_of(host) == hub_server ? hub_login : host);
-    if (done) done = (*program)->finish();
+    }));
+    auto done = program->write(server_of(host) == hub_server ? hub_login : host);
+    if (done) done = program->finish();
     if (!done && output.starts_with("credentials not found")) return "";
     if (!done)
         return refused(quoted_in_line(done.error().what) + "; log in with docker login", name);

@@ -68,15 +68,14 @@ class RemoteStore final : public ObjectStore {
 
     Result<std::vector<Object>> objects() override {
         std::vector<Object> all;
-        const auto listed = ask("list", [&](std::string_view line) -> Result<void> {
+        QUORATE_TRY(ask("list", [&](std::string_view line) -> Result<void> {
             Object one;
             const auto read = std::from_chars(line.data(), line.data() + line.size(), one.size);
             if (read.ec != std::errc() || read.ptr == line.data() + line.size()) return broken();
             one.name = line.substr(static_cast<std::size_t>(read.ptr - line.data()) + 1);
             all.push_back(std::move(one));
             return {};
-        });
-        if (!listed) return tl::unexpected(listed.error());
+        }));
         return all;
     }
     Result<void> read(const std::string& name, const Sink& to) override {

@@ -107,14 +107,11 @@ Result<void> Client::drain(MemberId member, Span deadline) {
 Result<PeerReport> Client::exchange(const PeerReport& own, Span deadline) {
     const Instant until = clock::since_boot() + deadline;
     for (int attempt = 1;; ++attempt) {
-        if (auto looked = wire_->look_at_files(); !looked) return tl::unexpected(looked.error());
-        const auto response = wire_->send(own, until - clock::since_boot());
-        if (!response) return tl::unexpected(response.error());
-        auto signed_report = wire_->answer(own, *response);
-        if (!signed_report) return tl::unexpected(signed_report.error());
-        wire_->session = signed_report->session;
-        if (signed_report->taken || attempt == attempts_max)
-            return std::move(signed_report->report);
+        QUORATE_TRY(wire_->look_at_files());
+        const auto response = QUORATE_TRY(wire_->send(own, until - clock::since_boot()));
+        auto signed_report = QUORATE_TRY(wire_->answer(own, response));
+        wire_->session = signed_report.session;
+        if (signed_report.taken || attempt == attempts_max) return std::move(signed_report.report);
     }
 }
 

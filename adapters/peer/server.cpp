@@ -86,10 +86,9 @@ struct Server::Running {
     }
 
     Result<void> listen() {
-        if (auto own = tls(); !own) return tl::unexpected(own.error());
+        QUORATE_TRY(tls());
         const auto* socket = std::get_if<UnixSocket>(&address);
-        if (socket != nullptr)
-            if (auto room = make_room(socket->path); !room) return room;
+        if (socket != nullptr) QUORATE_TRY(make_room(socket->path));
         auto started =
             http::Server::start(loop, to_text(address),
                                 {.answer = [this](const http::Call& call) { return answer(call); },
@@ -133,7 +132,7 @@ Server::Server(std::unique_ptr<Running> running) : running_(std::move(running)) 
 Result<std::unique_ptr<Server>> Server::start(const Address& address, const Files& files,
                                               Ordinal self, Handlers handlers) {
     auto running = std::make_unique<Running>(address, files, self, std::move(handlers));
-    if (auto listening = running->listen(); !listening) return tl::unexpected(listening.error());
+    QUORATE_TRY(running->listen());
     return std::unique_ptr<Server>(new Server(std::move(running)));
 }
 

@@ -29,11 +29,10 @@ bool is_possible(const PeerReport& report) {
 }
 
 Result<std::string> read_pem(const std::filesystem::path& path) {
-    auto text = read_file(path);
-    if (!text) return tl::unexpected(text.error());
-    if (!*text || (*text)->empty())
+    auto text = QUORATE_TRY(read_file(path));
+    if (!text || text->empty())
         return refused("this agent TLS file is missing or empty; quorate up creates it", path);
-    return std::move(**text);
+    return std::move(*text);
 }
 
 }  // namespace
@@ -59,18 +58,15 @@ std::optional<SignedReport> from_wire(std::string_view bytes) {
 }
 
 static Result<Pem> read(const Files& files, End end) {
-    auto ca = read_pem(files.ca);
-    if (!ca) return tl::unexpected(ca.error());
-    auto cert = read_pem(files.cert);
-    if (!cert) return tl::unexpected(cert.error());
-    auto key = read_pem(files.key);
-    if (!key) return tl::unexpected(key.error());
-    if (!belong_together(*cert, *key))
+    auto ca = QUORATE_TRY(read_pem(files.ca));
+    auto cert = QUORATE_TRY(read_pem(files.cert));
+    auto key = QUORATE_TRY(read_pem(files.key));
+    if (!belong_together(cert, key))
         return refused("the key does not match its certificate; restore the matching key",
                        files.key);
-    if (const auto distrusted = distrust(*cert, *ca, end))
+    if (const auto distrusted = distrust(cert, ca, end))
         return refused(distrusted->cause + ": " + meaning_of(distrusted->doubt), files.cert);
-    return Pem{std::move(*ca), std::move(*cert), std::move(*key)};
+    return Pem{std::move(ca), std::move(cert), std::move(key)};
 }
 
 Result<bool> CurrentPem::refresh() {

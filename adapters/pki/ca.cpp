@@ -147,8 +147,7 @@ Result<std::optional<Ca>> read_ca(const fs::path& dir) {
 }
 
 Result<void> write_ca(const fs::path& dir, const Ca& ca) {
-    const auto turn = take_turn(dir);
-    if (!turn) return tl::unexpected(turn.error());
+    const auto turn = QUORATE_TRY(take_turn(dir));
     return write_locked(dir, ca);
 }
 

@@ -158,8 +158,7 @@ Result<void> ensure_leaves(const fs::path& dir, const std::vector<Leaf>& leaves,
     const Instant at = now.value_or(clock::wall());
     std::error_code error;
     if (!fs::exists(whole, error)) return damaged("a CA file is missing", crt_of(whole, "ca"));
-    const auto turn = take_turn(whole);
-    if (!turn) return tl::unexpected(turn.error());
+    const auto turn = QUORATE_TRY(take_turn(whole));
     const auto signer = QUORATE_TRY(signer_in(whole, at));
     // If one certificate is damaged, none is replaced.
     std::vector<Leaf> wanted;
@@ -263,13 +262,10 @@ Result<void> ensure_certificate(const fs::path& dir, const std::string& file,
 
 Result<Names> renew(const fs::path& dir, Names files, std::optional<Instant> now) {
     const Instant at = now.value_or(clock::wall());
-    const auto turn = take_turn(dir);
-    if (!turn) return tl::unexpected(turn.error());
+    const auto turn = QUORATE_TRY(take_turn(dir));
     const auto signer = QUORATE_TRY(signer_in(dir, at));
     if (files.empty()) {
-        auto all = certificates_there(dir);
-        if (!all) return all;
-        files = std::move(*all);
+        files = QUORATE_TRY(certificates_there(dir));
     }
     Names renewed;
     for (const std::string& file : files) {

@@ -133,15 +133,14 @@ Result<EtcdBinary> find_etcd(const std::string& named) {
                        path);
     if (::access(path.c_str(), X_OK) != 0)
         return refused("is not executable; specify a working etcd with --etcd PATH", path);
-    auto output = output_of(path, {"--version"});
-    if (!output) return tl::unexpected(output.error());
+    auto output = QUORATE_TRY(output_of(path, {"--version"}));
     constexpr std::string_view heading = "etcd Version: ";
-    const std::size_t at = output->find(heading);
+    const std::size_t at = output.find(heading);
     const Version version =
         at == std::string::npos
             ? Version{}
-            : parse_version(output->substr(
-                  at + heading.size(), output->find_first_of("\r\n", at) - at - heading.size()));
+            : parse_version(output.substr(at + heading.size(),
+                                          output.find_first_of("\r\n", at) - at - heading.size()));
     if (version == Version{})
         return refused(
             "is not an etcd binary: --version prints no version; specify a working etcd with "
@@ -159,9 +158,8 @@ Result<void> try_arguments(const EtcdBinary& etcd, const std::vector<std::string
     std::vector<std::string> words = flags_for(etcd.version);
     words.emplace_back("--data-dir=/dev/null/none");
     words.insert(words.end(), extra.begin(), extra.end());
-    const auto output = output_of(etcd.path, std::move(words));
-    if (!output) return tl::unexpected(output.error());
-    std::istringstream lines(*output);
+    const auto output = QUORATE_TRY(output_of(etcd.path, std::move(words)));
+    std::istringstream lines(output);
     for (std::string line; std::getline(lines, line);) {
         const ChildExit exit = classify({.status = 1}, {line});
         if (exit.exit_class == ExitClass::bad_arguments || line.starts_with("panic: "))

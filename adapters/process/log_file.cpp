@@ -65,9 +65,8 @@ Result<std::vector<std::string>> last_lines(const std::filesystem::path& path, s
         const std::filesystem::path file = numbered(path, number);
         std::error_code error;
         if (number > 0 && !std::filesystem::exists(file, error)) break;
-        auto text = end_of(file, lines - last.size());
-        if (!text) return tl::unexpected(text.error());
-        std::vector<std::string> older = lines_in(*text);
+        auto text = QUORATE_TRY(end_of(file, lines - last.size()));
+        std::vector<std::string> older = lines_in(text);
         const std::size_t wanted = std::min(older.size(), lines - last.size());
         last.insert(last.begin(), older.end() - static_cast<std::ptrdiff_t>(wanted), older.end());
     }

@@ -71,8 +71,8 @@ class Request {
     explicit Request(const RequestSpec& spec) : spec_(spec), stamps_(spec.files.size()) {}
 
     Result<Ending> run() {
-        if (auto copied = copy_changed(); !copied) return tl::unexpected(copied.error());
-        if (auto open = listen(); !open) return tl::unexpected(open.error());
+        QUORATE_TRY(copy_changed());
+        QUORATE_TRY(listen());
         signals_.listen([this](int number) { pass_on(number); });
         patience_.set(spec_.patience, [this] {
             end(refused("the control plane container is not responding; see kubectl describe pod",

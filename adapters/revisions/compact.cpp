@@ -27,13 +27,12 @@ bool is_of_former_cluster(const disk::DbRecord& record) {
 
 Result<void> leave_former_cluster(const std::filesystem::path& snapshot) {
     SnapshotWriter writer(snapshot);
-    auto read = disk::walk_db(snapshot, [&](const disk::DbRecord& record) {
+    QUORATE_TRY(disk::walk_db(snapshot, [&](const disk::DbRecord& record) {
         if (record.bucket == "key")
             writer.add(record.key, record.value);
         else if (!is_of_former_cluster(record))
             writer.keep(record);
-    });
-    if (!read) return tl::unexpected(read.error());
+    }));
     return writer.finish();
 }
 
@@ -47,7 +46,7 @@ Result<void> Compaction::write_without_keys(const std::filesystem::path& to) {
     SnapshotWriter writer(to);
     std::unordered_map<std::string, std::size_t> newest;  // the record of each key that exists
     Revision last = from_.served;
-    auto read = walk([&](const disk::DbRecord& record) {
+    QUORATE_TRY(walk([&](const disk::DbRecord& record) {
         if (record.bucket != "key") {
             if (!is_of_former_cluster(record)) writer.keep(record);
             if (is_compact_revision(record))
@@ -62,8 +61,7 @@ Result<void> Compaction::write_without_keys(const std::filesystem::path& to) {
         known->second = kept_.size();
         kept_.push_back(!key.deletes);
         if (key.deletes) newest.erase(known);
-    });
-    if (!read) return read;
+    }));
     if (!from_.ancestry.empty()) writer.keep({ancestry_bucket, ancestry_key, from_.ancestry});
     writer.compact(Revision{last.value + from_.beyond});
     return writer.finish();
@@ -73,22 +71,20 @@ Result<void> Compaction::add_keys(const std::filesystem::path& db) const {
     SnapshotWriter writer(db, disk::Sync::follows);
     std::set<std::int64_t> leases;  // of what stays
     std::size_t number = 0;
-    auto read = walk([&](const disk::DbRecord& record) {
+    QUORATE_TRY(walk([&](const disk::DbRecord& record) {
         if (record.bucket != "key" || !kept_[number++]) return;
         leases.insert(lease_of(record.value));
         writer.add(record.key, record.value);
-    });
-    if (!read) return read;
+    }));
     // Changes do not show the end of a lease, so after them only a key proves that one lives.
     const bool has_changes = present(from_.changes);
-    const auto rest = disk::walk_db(db, [&](const disk::DbRecord& record) {
+    QUORATE_TRY(disk::walk_db(db, [&](const disk::DbRecord& record) {
         const bool is_of_no_key =
             record.bucket == "lease" &&
             (record.key.size() != 8 ||
              !leases.contains(static_cast<std::int64_t>(disk::load_be64(record.key))));
         if (!has_changes || !is_of_no_key) writer.keep(record);
-    });
-    if (!rest) return tl::unexpected(rest.error());
+    }));
     return writer.finish_database();
 }
 

@@ -104,19 +104,17 @@ void note_other_record(const disk::DbRecord& record, Content& content) {
 using Visit = std::function<void(const RecordKey& key, std::string_view value)>;
 
 Result<void> each_record(const std::filesystem::path& db, const Visit& visit) {
-    auto walked = disk::walk_db(db, [&](const disk::DbRecord& record) {
+    QUORATE_TRY(disk::walk_db(db, [&](const disk::DbRecord& record) {
         if (record.bucket == "key") visit(RecordKey(record.key), record.value);
-    });
-    if (!walked) return tl::unexpected(walked.error());
+    }));
     return {};
 }
 
 Result<std::vector<NewestRecords::Record>> live_records(const std::filesystem::path& db) {
     NewestRecords newest;
-    auto read = each_record(db, [&](const RecordKey& key, std::string_view value) {
+    QUORATE_TRY(each_record(db, [&](const RecordKey& key, std::string_view value) {
         newest.add(key, value, wire::crc32c(value));
-    });
-    if (!read) return tl::unexpected(read.error());
+    }));
     return std::move(newest).live();
 }
 
@@ -136,27 +134,25 @@ Result<Content> read_content(const std::filesystem::path& db) {
     const auto raise = [&](const RecordKey& key) {
         content.revision.value = std::max(content.revision.value, key.place.main);
     };
-    auto walked = disk::walk_db(db, [&](const disk::DbRecord& record) {
+    QUORATE_TRY(disk::walk_db(db, [&](const disk::DbRecord& record) {
         if (is_compact_revision(record)) raise(RecordKey(record.value));
         if (record.bucket != "key") return note_other_record(record, content);
         const RecordKey key(record.key);
         raise(key);
         newest.add(key, record.value);
         ++content.records;
-    });
-    if (!walked) return tl::unexpected(walked.error());
+    }));
     content.keys = std::move(newest).live().size();
     return content;
 }
 
 Result<LogHash> read_log_hash(const std::filesystem::path& db) {
     LogHash log;
-    auto walked = disk::walk_db(db, [&](const disk::DbRecord& record) {
+    QUORATE_TRY(disk::walk_db(db, [&](const disk::DbRecord& record) {
         if (record.bucket == "key") log.add(RecordKey(record.key), record.value);
         if (is_compact_revision(record))
             log.compacted(Revision{RecordKey(record.value).place.main});
-    });
-    if (!walked) return tl::unexpected(walked.error());
+    }));
     return log;
 }
 

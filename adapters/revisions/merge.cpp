@@ -18,13 +18,12 @@ Merge::Merge(std::filesystem::path snapshot, Revision from, Revision to)
 
 Result<void> Merge::begin() {
     is_whole_ = true;
-    auto walked = disk::walk_db(snapshot_, [&](const disk::DbRecord& record) {
+    QUORATE_TRY(disk::walk_db(snapshot_, [&](const disk::DbRecord& record) {
         if (record.bucket == "key")
             writer_.add(record.key, record.value);
         else
             writer_.keep(record);
-    });
-    if (!walked) return tl::unexpected(walked.error());
+    }));
     return {};
 }
 

@@ -31,7 +31,7 @@ Result<KeyContents> read_live_keys(
     const std::function<bool(std::string_view key, std::string_view value)>& wanted) {
     KeyContents keys;
     std::size_t bytes = 0;
-    const auto walked = disk::walk_db(db, [&](const disk::DbRecord& record) {
+    QUORATE_TRY(disk::walk_db(db, [&](const disk::DbRecord& record) {
         if (record.bucket != "key" || bytes > selected_bytes_max) return;
         const std::string_view key = user_key(record.value), value = user_value(record.value);
         if (const auto older = keys.find(key); older != keys.end()) {
@@ -41,8 +41,7 @@ Result<KeyContents> read_live_keys(
         if (RecordKey(record.key).deletes || !wanted(key, value)) return;
         bytes += key.size() + value.size();
         keys.emplace(key, KeyContent{std::string(value), lease_of(record.value)});
-    });
-    if (!walked) return tl::unexpected(walked.error());
+    }));
     if (bytes > selected_bytes_max)
         return refused("hold more than " + std::to_string(selected_bytes_max >> 20) +
                            " MiB; restore them in parts, by longer prefixes",
@@ -160,26 +159,25 @@ struct KeyRestorer {
 }  // namespace
 
 Result<SavedKeys> read_saved_keys(const std::filesystem::path& db, const KeySelection& selection) {
-    auto selected = read_live_keys(
-        db, [&](std::string_view key, std::string_view) { return selects(selection, key); });
-    if (!selected) return tl::unexpected(selected.error());
+    auto selected = QUORATE_TRY(read_live_keys(
+        db, [&](std::string_view key, std::string_view) { return selects(selection, key); }));
     std::set<std::string, std::less<>> namespaces, owners;
-    for (const auto& [key, content] : *selected) {
+    for (const auto& [key, content] : selected) {
         if (const std::string_view name = kube_namespace_of(key); !name.empty())
             namespaces.insert(key_of_kube_namespace(name));
         owners.insert(content.object.owners.begin(), content.object.owners.end());
     }
-    for (const auto& [key, content] : *selected) {
+    for (const auto& [key, content] : selected) {
         namespaces.erase(key);
         owners.erase(content.object.uid);
     }
-    if (namespaces.empty() && owners.empty()) return SavedKeys{std::move(*selected)};
-    auto related = read_live_keys(db, [&](std::string_view key, std::string_view value) {
-        return namespaces.contains(key) ||
-               (!owners.empty() && owners.contains(object_or_none(value).uid));
-    });
-    if (!related) return tl::unexpected(related.error());
-    return SavedKeys{std::move(*selected), std::move(*related)};
+    if (namespaces.empty() && owners.empty()) return SavedKeys{std::move(selected)};
+    auto related =
+        QUORATE_TRY(read_live_keys(db, [&](std::string_view key, std::string_view value) {
+            return namespaces.contains(key) ||
+                   (!owners.empty() && owners.contains(object_or_none(value).uid));
+        }));
+    return SavedKeys{std::move(selected), std::move(related)};
 }
 
 Result<CurrentKeys> read_current_keys(etcd::Client& member, const SavedKeys& saved) {

@@ -64,15 +64,14 @@ std::set<std::string> names_of_both(const std::map<std::string, std::string>& on
 
 Result<Users> read_users(const std::filesystem::path& db) {
     Users found;
-    auto walked = disk::walk_db_without(db, "key", [&](const disk::DbRecord& record) {
+    QUORATE_TRY(disk::walk_db_without(db, "key", [&](const disk::DbRecord& record) {
         if (record.bucket == "authUsers") found.users.emplace(record.key, record.value);
         if (record.bucket == "authRoles") found.roles.emplace(record.key, record.value);
         if (record.bucket != "auth") return;
         if (record.key == "authEnabled") found.enabled = record.value == "\1";
         if (record.key == "authRevision" && record.value.size() == 8)
             found.revision = disk::load_be64(record.value);
-    });
-    if (!walked) return tl::unexpected(walked.error());
+    }));
     return found;
 }
 
@@ -106,13 +105,12 @@ Result<void> take_auth_step(const std::filesystem::path& snapshot, AuthStep step
     const auto before = QUORATE_TRY(read_users(snapshot));
     const Users users = after_step(before, step);
     SnapshotWriter writer(snapshot);
-    auto walked = disk::walk_db(snapshot, [&](const disk::DbRecord& record) {
+    QUORATE_TRY(disk::walk_db(snapshot, [&](const disk::DbRecord& record) {
         if (record.bucket == "key")
             writer.add(record.key, record.value);
         else
             writer.keep(record);
-    });
-    if (!walked) return tl::unexpected(walked.error());
+    }));
     std::string revision;
     for (int shift = 56; shift >= 0; shift -= 8)
         revision += static_cast<char>(users.revision >> shift);

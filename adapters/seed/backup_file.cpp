@@ -19,13 +19,12 @@ namespace fs = std::filesystem;
 Result<void> copy_member(const disk::MemberFiles& from, const disk::MemberFiles& to) {
     std::error_code error;
     const std::uint64_t size = fs::file_size(from.db, error);
-    if (auto room = check_room(to.db, 2 * size); !room) return room;  // with its snapshot
+    QUORATE_TRY(check_room(to.db, 2 * size));  // with its snapshot
     for (const auto& [folder, copy] :
          {std::pair(from.wal, to.wal), std::pair(from.snap, to.snap)}) {
-        if (auto made = make_directory(copy); !made) return made;
-        const auto names = names_in(folder);
-        if (!names) return tl::unexpected(names.error());
-        for (const std::string& name : *names)
+        QUORATE_TRY(make_directory(copy));
+        const auto names = QUORATE_TRY(names_in(folder));
+        for (const std::string& name : names)
             if (name.ends_with(".wal") || name.ends_with(".snap") || name.ends_with(".snap.db"))
                 if (!fs::copy_file(folder / name, copy / name, error))
                     return failed("copy", error.value(), folder / name);
@@ -38,32 +37,28 @@ Result<void> copy_member(const disk::MemberFiles& from, const disk::MemberFiles&
 // Replaces the database by a snapshot with all writes of the log. After a failure it is as before.
 Result<void> replay_log(const disk::MemberFiles& files, const std::string& etcd,
                         const fs::path& folder) {
-    if (auto copied = copy_member(files, disk::files_of_member(folder / "data" / "member"));
-        !copied)
-        return copied;
-    const auto member = member_of_copy(etcd, folder);
-    if (!member) return tl::unexpected(member.error());
-    if (!member->client) return move_durably(member->snapshot, files.db);
+    QUORATE_TRY(copy_member(files, disk::files_of_member(folder / "data" / "member")));
+    const auto member = QUORATE_TRY(member_of_copy(etcd, folder));
+    if (!member.client) return move_durably(member.snapshot, files.db);
     const fs::path whole = folder / "whole.db";
-    if (!std::holds_alternative<Bytes>(member->client->snapshot(whole, hours(1))))
+    if (!std::holds_alternative<Bytes>(member.client->snapshot(whole, hours(1))))
         return unknown("the temporary etcd did not return a snapshot; try again", whole);
     return move_durably(whole, files.db);
 }
 
 Result<void> add_log(const disk::MemberFiles& files, const std::string& etcd,
                      const fs::path& folder, Fetched& fetched) {
-    const auto log = disk::read_member_log(files);
-    if (!log) return tl::unexpected(log.error());
+    const auto log = QUORATE_TRY(disk::read_member_log(files));
     // Of what goes in: two replays of one log do not give the same bytes.
     Sha256 hash;
-    hash.add(fetched.sha256 + " " + log->end);
+    hash.add(fetched.sha256 + " " + log.end);
     fetched.sha256 = hex_of(hash.finish());
-    fetched.losses = loss_of_v2_keys(log->v2_keys);
-    if (!log->fault.empty()) {
+    fetched.losses = loss_of_v2_keys(log.v2_keys);
+    if (!log.fault.empty()) {
         fetched.losses.push_back(
-            {LossKind::log, "is the database of a member whose log (member/wal) " + log->fault +
+            {LossKind::log, "is the database of a member whose log (member/wal) " + log.fault +
                                 ", so its last writes may be missing"});
-    } else if (log->is_ahead) {
+    } else if (log.is_ahead) {
         const auto replayed = replay_log(files, etcd, folder);
         if (replayed) return {};
         if (replayed.error().kind != FailureKind::refused) return replayed;
@@ -81,19 +76,15 @@ Result<void> add_log(const disk::MemberFiles& files, const std::string& etcd,
 Result<Fetched> fetch_file(const fs::path& file, const RestoreSource& source, const fs::path& to) {
     const Scratch folder(to.string() + ".unpacked");
     const Bytes size_max = revisions::backup_size_max(source.quota);
-    const auto unpacked =
-        revisions::unpack_backup(file, to, {folder.path(), source.private_key, size_max});
-    if (!unpacked) return tl::unexpected(unpacked.error());
-    const auto sha256 = revisions::read_trailer(to);
-    if (!sha256) return tl::unexpected(sha256.error());
+    const auto unpacked = QUORATE_TRY(
+        revisions::unpack_backup(file, to, {folder.path(), source.private_key, size_max}));
+    const auto sha256 = QUORATE_TRY(revisions::read_trailer(to));
     Fetched fetched;
     fetched.title = source.place;
-    fetched.sha256 = *sha256;
+    fetched.sha256 = sha256;
     fetched.ancestry = source.ancestry;
-    if (unpacked->member)
-        if (auto added = add_log(*unpacked->member, source.etcd, folder / "replay", fetched);
-            !added)
-            return tl::unexpected(added.error());
+    if (unpacked.member)
+        QUORATE_TRY(add_log(*unpacked.member, source.etcd, folder / "replay", fetched));
     return fetched;
 }
 

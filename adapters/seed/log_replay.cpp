@@ -82,9 +82,8 @@ Result<std::set<std::uint64_t>> copy_as_snapshot(const fs::path& db, const fs::p
             return;
         writer.keep(record);
     };
-    if (!db.empty())
-        if (const auto read = disk::walk_db(db, copy); !read) return tl::unexpected(read.error());
-    if (auto written = writer.finish(); !written) return tl::unexpected(written.error());
+    if (!db.empty()) QUORATE_TRY(disk::walk_db(db, copy));
+    QUORATE_TRY(writer.finish());
     return alarmed;
 }
 
@@ -117,34 +116,26 @@ Result<bool> apply_in_private_etcd(const LogReplay& replay,
     const fs::path wal = data / "member" / "wal";
     const RestoredMember member{snapshot,  data.path(),          log,
                                 "salvage", "http://127.0.0.1:1", "salvage"};
-    if (auto made = restore_snapshot(*tool, member, replay_deadline); !made)
-        return tl::unexpected(made.error());
-    const auto last = disk::commit_requests(wal, requests);
-    if (!last) return tl::unexpected(last.error());
+    QUORATE_TRY(restore_snapshot(*tool, member, replay_deadline));
+    const auto last = QUORATE_TRY(disk::commit_requests(wal, requests));
     // Without certificates every user of the machine could read the Secrets meanwhile.
     const fs::path keys = replay.scratch / "pki";
-    if (auto made = pki::ensure_pki(keys, loopback_names); !made)
-        return tl::unexpected(made.error());
-    if (const auto ran = PrivateEtcd::start(
-            {replay.etcd.path, data.path(), log, member.name, keys, {"--quota-backend-bytes=-1"}},
-            replay_deadline);
-        !ran)
-        return tl::unexpected(ran.error());
+    QUORATE_TRY(pki::ensure_pki(keys, loopback_names));
+    QUORATE_TRY(PrivateEtcd::start(
+        {replay.etcd.path, data.path(), log, member.name, keys, {"--quota-backend-bytes=-1"}},
+        replay_deadline));
 
-    const auto own = disk::salvage_log(wal, *last);
-    if (!own) return tl::unexpected(own.error());
-    if (std::ranges::any_of(own->entries, [](const disk::LogEntry& entry) {
+    const auto own = QUORATE_TRY(disk::salvage_log(wal, last));
+    if (std::ranges::any_of(own.entries, [](const disk::LogEntry& entry) {
             return is_for_the_database(entry.request) &&
                    field_in(entry.request, lease_revoke_field);
         }))
         return false;
     const Scratch applied(replay.scratch / "applied.db");
-    const auto alarmed =
-        copy_as_snapshot(data / "member" / "snap" / "db", applied.path(), Alarms::dropped);
-    if (!alarmed) return tl::unexpected(alarmed.error());
-    if (!alarmed->contains(end_marker)) return false;
-    if (auto moved = move_durably(applied.path(), snapshot); !moved)
-        return tl::unexpected(moved.error());
+    const auto alarmed = QUORATE_TRY(
+        copy_as_snapshot(data / "member" / "snap" / "db", applied.path(), Alarms::dropped));
+    if (!alarmed.contains(end_marker)) return false;
+    QUORATE_TRY(move_durably(applied.path(), snapshot));
     return true;
 }
 
@@ -153,14 +144,12 @@ Result<bool> apply_in_private_etcd(const LogReplay& replay,
 Result<void> write_replayed_snapshot(LogReplay replay, const fs::path& to) {
     const bool has_entries = !replay.entries.empty();
     const auto alarmed =
-        copy_as_snapshot(replay.db, to, has_entries ? Alarms::kept : Alarms::dropped);
-    if (!alarmed) return tl::unexpected(alarmed.error());
+        QUORATE_TRY(copy_as_snapshot(replay.db, to, has_entries ? Alarms::kept : Alarms::dropped));
     if (!has_entries) return {};
-    const auto requests = requests_to_apply(std::move(replay.entries), *alarmed);
+    const auto requests = requests_to_apply(std::move(replay.entries), alarmed);
     for (int tries = 0; tries < replays_max; ++tries) {
-        const auto applied = apply_in_private_etcd(replay, requests, to);
-        if (!applied) return tl::unexpected(applied.error());
-        if (*applied) return {};
+        const auto applied = QUORATE_TRY(apply_in_private_etcd(replay, requests, to));
+        if (applied) return {};
     }
     return unavailable(
         "the temporary etcd did not stop in time; try again when the machine is less busy",

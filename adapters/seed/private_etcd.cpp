@@ -25,10 +25,9 @@ class Run {
   public:
     static Result<std::unique_ptr<Run>> start(process::Spec spec) {
         auto run = std::unique_ptr<Run>(new Run);
-        auto child = process::Child::spawn(
-            run->loop_, std::move(spec), [raw = run.get()](const ChildExit& e) { raw->exit_ = e; });
-        if (!child) return tl::unexpected(child.error());
-        run->child_ = std::move(*child);
+        run->child_ = QUORATE_TRY(
+            process::Child::spawn(run->loop_, std::move(spec),
+                                  [raw = run.get()](const ChildExit& e) { raw->exit_ = e; }));
         return run;
     }
     // ~Child kills what is still there.
@@ -129,21 +128,18 @@ Result<std::unique_ptr<PrivateEtcd>> PrivateEtcd::start(const Options& options, 
     if (options.pki)
         tls = etcd::Tls{*options.pki / "ca.crt", *options.pki / "client.crt",
                         *options.pki / "client.key"};
-    auto run = Run::start(spec_of(options, at));
-    if (!run) return tl::unexpected(run.error());
-    auto client = etcd::Client::create(at, tls);
-    if (!client) return tl::unexpected(client.error());
+    auto run = QUORATE_TRY(Run::start(spec_of(options, at)));
+    auto client = QUORATE_TRY(etcd::Client::create(at, tls));
 
     const Instant give_up = clock::since_boot() + deadline;
-    while (!(*client)->status(seconds(1)).serves) {
-        (*run)->turn();
-        if ((*run)->exit())
-            return ended("the temporary etcd exited", *(*run)->exit(), options.data);
+    while (!client->status(seconds(1)).serves) {
+        run->turn();
+        if (run->exit()) return ended("the temporary etcd exited", *run->exit(), options.data);
         if (clock::since_boot() > give_up)
             return unknown("the temporary etcd did not become ready in time", options.data);
     }
     return std::unique_ptr<PrivateEtcd>(
-        new PrivateEtcd(std::make_unique<Parts>(Parts{std::move(*run), std::move(*client)})));
+        new PrivateEtcd(std::make_unique<Parts>(Parts{std::move(run), std::move(client)})));
 }
 
 // 3.6 and later need what etcdutl restores; 3.4 has only etcdctl (docs/etcd-facts.md#snapshots).
@@ -161,7 +157,7 @@ Result<fs::path> restore_tool(const fs::path& etcd, Version version) {
 }
 
 Result<void> restore_snapshot(const fs::path& tool, const RestoredMember& member, Span deadline) {
-    if (auto taken = revisions::take_auth_step(member.snapshot, member.auth); !taken) return taken;
+    QUORATE_TRY(revisions::take_auth_step(member.snapshot, member.auth));
     process::Spec spec;
     spec.program = tool;
     spec.environment = environment();
@@ -174,12 +170,11 @@ Result<void> restore_snapshot(const fs::path& tool, const RestoredMember& member
                       "--initial-cluster-token=" + member.token,
                       "--initial-advertise-peer-urls=" + member.peer_url,
                       "--data-dir=" + member.to.string()};
-    auto run = Run::start(std::move(spec));
-    if (!run) return tl::unexpected(run.error());
+    auto run = QUORATE_TRY(Run::start(std::move(spec)));
     const Instant give_up = clock::since_boot() + deadline;
-    while (!(*run)->exit() && clock::since_boot() < give_up)
-        (*run)->turn();
-    const auto exit = (*run)->exit();
+    while (!run->exit() && clock::since_boot() < give_up)
+        run->turn();
+    const auto exit = run->exit();
     if (!exit) return unknown("the restore did not finish in time", tool);
     if (exit->status != 0 || exit->signal != 0)
         return ended(tool.filename().string() + " failed", *exit, member.to);
@@ -189,23 +184,21 @@ Result<void> restore_snapshot(const fs::path& tool, const RestoredMember& member
 Result<void> restore_compacted(const fs::path& tool, const RestoredMember& member,
                                revisions::ToCompact from, Span deadline) {
     revisions::Compaction compaction(std::move(from));
-    if (auto written = compaction.write_without_keys(member.snapshot); !written) return written;
-    if (auto restored = restore_snapshot(tool, member, deadline); !restored) return restored;
+    QUORATE_TRY(compaction.write_without_keys(member.snapshot));
+    QUORATE_TRY(restore_snapshot(tool, member, deadline));
     return compaction.add_keys(member.to / "member" / "snap" / "db");
 }
 
 Result<void> restore_by_moving(const fs::path& tool, const RestoredMember& member,
                                const fs::path& db, Span deadline) {
     revisions::SnapshotWriter without_keys(member.snapshot);
-    const auto keys =
-        disk::walk_db_after(db, "key", [&](const auto& record) { without_keys.keep(record); });
-    if (!keys) return tl::unexpected(keys.error());
-    if (auto written = without_keys.finish(); !written) return written;
-    if (auto restored = restore_snapshot(tool, member, deadline); !restored) return restored;
+    const auto keys = QUORATE_TRY(
+        disk::walk_db_after(db, "key", [&](const auto& record) { without_keys.keep(record); }));
+    QUORATE_TRY(without_keys.finish());
+    QUORATE_TRY(restore_snapshot(tool, member, deadline));
     const fs::path restored = member.to / "member" / "snap" / "db";
-    revisions::SnapshotWriter whole(restored, db, *keys);
-    const auto rest = disk::walk_db(restored, [&](const auto& record) { whole.keep(record); });
-    if (!rest) return tl::unexpected(rest.error());
+    revisions::SnapshotWriter whole(restored, db, keys);
+    QUORATE_TRY(disk::walk_db(restored, [&](const auto& record) { whole.keep(record); }));
     return whole.finish_database();
 }
 

@@ -42,8 +42,7 @@ Result<ServingMember> member_of_db(const backup::Origin& origin, const fs::path&
     std::error_code error;
     const std::uint64_t size = fs::file_size(db, error);
     if (error) return failed("read", error.value(), db);
-    if (auto ended = revisions::write_trailer(db, size); !ended)
-        return tl::unexpected(ended.error());
+    QUORATE_TRY(revisions::write_trailer(db, size));
     return ServingMember{origin, nullptr, db};
 }
 
@@ -51,33 +50,29 @@ Result<ServingMember> member_of_db(const backup::Origin& origin, const fs::path&
 
 Result<std::vector<Loss>> losses_of_files(const fs::path& data) {
     const disk::MemberFiles files = disk::files_of_member(etcd_data_in(data) / "member");
-    const auto log = disk::read_member_log(files);
-    if (!log) return tl::unexpected(log.error());
-    return losses_by_log(*log, files.wal);
+    const auto log = QUORATE_TRY(disk::read_member_log(files));
+    return losses_by_log(log, files.wal);
 }
 
 Result<ServingMember> member_of_files(const fs::path& data, const std::string& etcd,
                                       const fs::path& scratch, const Consent& consent) {
     const fs::path own = etcd_data_in(data);
     if (!present(own / "member")) return refused("holds no etcd data", data);
-    const auto busy = disk::db_in_use(own);
-    if (!busy) return tl::unexpected(busy.error());
-    if (*busy)
+    const auto busy = QUORATE_TRY(disk::db_in_use(own));
+    if (busy)
         return refused("is in use by a running etcd; connect to it with --endpoint instead", data);
     const disk::MemberFiles files = disk::files_of_member(own / "member");
-    const auto log = disk::read_member_log(files);
-    if (!log) return tl::unexpected(log.error());
-    if (!log->fault.empty() && !present(files.db)) return refused("holds no etcd data", data);
-    if (auto agreed = check_consent(losses_by_log(*log, files.wal), consent, data); !agreed)
-        return tl::unexpected(agreed.error());
-    if (auto made = make_directory(scratch / "data"); !made) return tl::unexpected(made.error());
+    const auto log = QUORATE_TRY(disk::read_member_log(files));
+    if (!log.fault.empty() && !present(files.db)) return refused("holds no etcd data", data);
+    QUORATE_TRY(check_consent(losses_by_log(log, files.wal), consent, data));
+    QUORATE_TRY(make_directory(scratch / "data"));
     std::error_code error;
     fs::copy(own / "member", scratch / "data" / "member", fs::copy_options::recursive, error);
     if (error) return failed("copy " + data.string(), error.value(), scratch);
     // From 3.6 on etcd does not start on v2 keys.
-    const bool db_alone = !log->fault.empty() || (log->v2_keys != 0U && !log->is_ahead);
+    const bool db_alone = !log.fault.empty() || (log.v2_keys != 0U && !log.is_ahead);
     auto member = db_alone ? member_of_db({}, scratch) : member_of_copy(etcd, scratch);
-    if (!member && member.error().kind == FailureKind::refused && log->v2_keys != 0U)
+    if (!member && member.error().kind == FailureKind::refused && log.v2_keys != 0U)
         return refused(
             "has its last writes only in its log, which etcd 3.6 and later cannot replay "
             "beside v2 keys; start its own etcd, stop it cleanly, and try again (" +
@@ -86,7 +81,7 @@ Result<ServingMember> member_of_files(const fs::path& data, const std::string& e
     if (!member) return member;
     backup::Origin& origin = member->origin;
     const machine::Layout home = machine::home_at(machine::home_at(data).root().parent_path());
-    origin.etcd_cluster = log->cluster;
+    origin.etcd_cluster = log.cluster;
     origin.lineage = Lineage{timeline_text(origin.etcd_cluster)};
     origin.member = data.filename();
     origin.name = cluster_name(machine::home_at(data));
@@ -104,24 +99,20 @@ Result<ServingMember> member_of_files(const fs::path& data, const std::string& e
 
 Result<ServingMember> member_of_copy(const std::string& etcd, const fs::path& scratch) {
     constexpr Span deadline = minutes(10);  // a large log takes minutes on a slow disk
-    const auto program = process::find_etcd(etcd);
-    if (!program) return tl::unexpected(program.error());
-    if (auto kept = disk::commit_whole_log(scratch / "data" / "member" / "wal"); !kept)
-        return tl::unexpected(kept.error());
+    const auto program = QUORATE_TRY(process::find_etcd(etcd));
+    QUORATE_TRY(disk::commit_whole_log(scratch / "data" / "member" / "wal"));
     // Without certificates every user of the machine could read the Secrets meanwhile.
-    if (auto made = pki::ensure_pki(scratch / "pki", loopback_names); !made)
-        return tl::unexpected(made.error());
-    auto started = PrivateEtcd::start({program->path,
-                                       scratch / "data",
-                                       scratch / "etcd.log",
-                                       "snapshot",
-                                       scratch / "pki",
-                                       {"--force-new-cluster"}},
-                                      deadline);
-    if (!started) return tl::unexpected(started.error());
-    std::shared_ptr<PrivateEtcd> runs = std::move(*started);
+    QUORATE_TRY(pki::ensure_pki(scratch / "pki", loopback_names));
+    auto started = QUORATE_TRY(PrivateEtcd::start({program.path,
+                                                   scratch / "data",
+                                                   scratch / "etcd.log",
+                                                   "snapshot",
+                                                   scratch / "pki",
+                                                   {"--force-new-cluster"}},
+                                                  deadline));
+    std::shared_ptr<PrivateEtcd> runs = std::move(started);
     backup::Origin origin;
-    origin.etcd_version = to_text(program->version);
+    origin.etcd_version = to_text(program.version);
     const auto answer = runs->client().hash(Revision{1}, deadline);  // a snapshot needs the same
     const auto* no = std::get_if<Refused>(&answer);
     if (no == nullptr || !etcd::is_about_users(*no))

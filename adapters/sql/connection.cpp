@@ -6,17 +6,15 @@ namespace quorate::sql {
 
 Result<std::int64_t> Connection::number(const std::string& statement) {
     std::optional<std::int64_t> first;
-    auto done = run(statement, [&](const Row& row) {
+    QUORATE_TRY(run(statement, [&](const Row& row) {
         if (!first) first = row.number(0);
-    });
-    if (!done) return tl::unexpected(done.error());
+    }));
     return first.value_or(0);
 }
 
 Result<std::vector<std::string>> Connection::texts(const std::string& statement) {
     std::vector<std::string> found;
-    const auto done = run(statement, [&](const Row& row) { found.emplace_back(row.bytes(0)); });
-    if (!done) return tl::unexpected(done.error());
+    QUORATE_TRY(run(statement, [&](const Row& row) { found.emplace_back(row.bytes(0)); }));
     return found;
 }
 

@@ -189,13 +189,12 @@ class MariaDb final : public Connection {
     // Its lists and counts ask for the newest row of each name. Other readers, such as a dump, are
     // left alone.
     Result<void> cancel_reads_of_kine() {
-        const auto sessions = texts(R"(
+        const auto sessions = QUORATE_TRY(texts(R"(
             SELECT id FROM information_schema.processlist
             WHERE db = database() AND id <> connection_id()
-                AND info LIKE '%MAX(%FROM kine%GROUP BY%name%')");
-        if (!sessions) return tl::unexpected(sessions.error());
+                AND info LIKE '%MAX(%FROM kine%GROUP BY%name%')"));
         // It fails for a session that has ended, or is another user's. Then the lock waits.
-        for (const std::string& session : *sessions)
+        for (const std::string& session : sessions)
             static_cast<void>(run("KILL QUERY " + session));
         return {};
     }

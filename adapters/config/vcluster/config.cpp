@@ -160,12 +160,11 @@ Result<Config> config_of(const File& file) {
         return refused_at(file, former->path, former->what);
     if (const auto problem = problem_in(file.document))
         return refused_at(file, problem->path, problem->what);
-    const auto store = read_store(file);
-    if (!store) return tl::unexpected(store.error());
+    const auto store = QUORATE_TRY(read_store(file));
     auto choices = read_choices(file);
     if (!choices) return tl::unexpected(choices.error());
     Config config;
-    config.store = *store;
+    config.store = store;
     config.replicas = value_or(file, stateful_set + ".highAvailability.replicas", std::uint32_t{1});
     if (value_or<std::string>(file, stateful_set + ".scheduling.podManagementPolicy", {}) ==
         "OrderedReady")
@@ -212,9 +211,8 @@ Result<Config> parse_config(std::string_view text, std::string_view where) {
 }
 
 Result<Config> read_config(const std::filesystem::path& file) {
-    const auto text = read_text(file);
-    if (!text) return tl::unexpected(text.error());
-    return parse_config(*text, file.string());
+    const auto text = QUORATE_TRY(read_text(file));
+    return parse_config(text, file.string());
 }
 
 }  // namespace quorate::vcluster

@@ -149,12 +149,11 @@ Result<std::string> read_text(const std::filesystem::path& file) {
 }
 
 Result<Document> parse_yaml(std::string_view text, std::string_view where) {
-    const auto root = agent::load_yaml(std::string(text), where);
-    if (!root) return tl::unexpected(root.error());
-    if (root->IsNull()) return Document{};
-    if (!root->IsMap()) return refused("is not a mapping of keys to values", std::string(where));
+    const auto root = QUORATE_TRY(agent::load_yaml(std::string(text), where));
+    if (root.IsNull()) return Document{};
+    if (!root.IsMap()) return refused("is not a mapping of keys to values", std::string(where));
     Reading reading{where, {}};
-    auto value = value_of(reading, *root, {});
+    auto value = value_of(reading, root, {});
     if (!value) return tl::unexpected(value.error());
     reading.document.value = *std::move(value);
     return std::move(reading.document);

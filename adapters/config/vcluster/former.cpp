@@ -203,14 +203,13 @@ bool has_former_sync(const Document& document) {
 }  // namespace
 
 Result<Converted> convert(std::string_view text, std::string_view where) {
-    const auto document = parse_yaml(text, where);
-    if (!document) return tl::unexpected(document.error());
-    const auto has = [&](const char* section) { return document->find(section) != nullptr; };
-    if (!former_in(*document) && std::ranges::none_of(former_other_sections, has) &&
-        !has_former_sync(*document))
+    const auto document = QUORATE_TRY(parse_yaml(text, where));
+    const auto has = [&](const char* section) { return document.find(section) != nullptr; };
+    if (!former_in(document) && std::ranges::none_of(former_other_sections, has) &&
+        !has_former_sync(document))
         return Converted{std::string(text),
                          {std::string(where) + ": already uses the current syntax"}};
-    return Conversion(*document, where).run();
+    return Conversion(document, where).run();
 }
 
 }  // namespace quorate::vcluster

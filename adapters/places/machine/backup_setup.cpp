@@ -154,10 +154,10 @@ Result<void> check_backup_keys(const std::vector<std::string>& keys) {
             return refused(
                 "is not a public key, which begins with age1 or ssh-; age-keygen -y FILE prints it",
                 "backup_encrypt_to");
-        auto age = store::ProgramFilter::start({"age", "--encrypt", "--recipient", key},
-                                               [](std::string_view) { return Result<void>(); });
-        if (!age) return tl::unexpected(age.error());
-        if (!(*age)->finish())
+        auto age = QUORATE_TRY(
+            store::ProgramFilter::start({"age", "--encrypt", "--recipient", key},
+                                        [](std::string_view) { return Result<void>(); }));
+        if (!age->finish())
             return refused("age does not accept \"" + key +
                                "\"; copy it again from the output of age-keygen -y FILE",
                            "backup_encrypt_to");
@@ -167,11 +167,10 @@ Result<void> check_backup_keys(const std::vector<std::string>& keys) {
 
 Result<void> check_backup_store(const BackupPlan& plan) {
     const ScopedVariables variables = with_variables_of(plan);
-    const auto opened = store::open_store(plan.settings.store);
-    if (!opened) return tl::unexpected(opened.error());
+    const auto opened = QUORATE_TRY(store::open_store(plan.settings.store));
     if (plan.settings.encrypt_to.empty()) {
         // A key that may only write cannot list; the backup then cannot know either.
-        const auto listed = backup::list_snapshots(**opened);
+        const auto listed = backup::list_snapshots(*opened);
         if (listed && std::ranges::any_of(listed->snapshots, &backup::Manifest::encrypted))
             return refused(
                 "holds encrypted snapshots, and this backup would be plain; give a public key, or "
@@ -182,16 +181,16 @@ Result<void> check_backup_store(const BackupPlan& plan) {
         if (!listed && listed.error().kind == FailureKind::unavailable)
             return tl::unexpected(listed.error());
     }
-    return store::check_store(**opened, store::StoreUse::continuous_backup);
+    return store::check_store(*opened, store::StoreUse::continuous_backup);
 }
 
 // nullopt: the file is damaged, and the change names no store to begin again with.
 Result<std::optional<BackupPlan>> remembered_backup(const Layout& layout,
                                                     const BackupChange& change, const Warn& warn) {
     const auto read = agent::read_backup_settings(backup_settings_file(layout));
-    const auto credentials = agent::read_credentials(backup_credentials_directory(layout));
-    if (!credentials) return tl::unexpected(credentials.error());
-    BackupPlan plan{.credentials = *credentials};
+    const auto credentials =
+        QUORATE_TRY(agent::read_credentials(backup_credentials_directory(layout)));
+    BackupPlan plan{.credentials = credentials};
     if (read && *read) {
         plan.settings = **read;
         return std::optional(plan);
@@ -229,21 +228,18 @@ BackupChange backup_change_of(const agent::Choices& choices) {
 }
 
 Result<BackupPlan> plan_backup(const Layout& layout, const BackupChange& change, const Warn& warn) {
-    const auto remembered = remembered_backup(layout, change, warn);
-    if (!remembered) return tl::unexpected(remembered.error());
-    if (!*remembered && change.tolerates_outage) return BackupPlan();
-    const BackupPlan before = remembered->value_or(BackupPlan());
+    const auto remembered = QUORATE_TRY(remembered_backup(layout, change, warn));
+    if (!remembered && change.tolerates_outage) return BackupPlan();
+    const BackupPlan before = remembered.value_or(BackupPlan());
     BackupPlan plan = before;
     BackupSettings& settings = plan.settings;
     apply_backup_change(change, settings);
     if (before.settings.store.empty() && !settings.store.empty() && settings.keep.empty() &&
         change.keep.empty())
         settings.keep = default_backup_keep;
-    if (auto fine = check_backup_values(settings); !fine) return tl::unexpected(fine.error());
+    QUORATE_TRY(check_backup_values(settings));
     const bool has_new_keys = settings.encrypt_to != before.settings.encrypt_to;
-    if (is_encrypted(settings) && has_new_keys)
-        if (auto fine = check_backup_keys(settings.encrypt_to); !fine)
-            return tl::unexpected(fine.error());
+    if (is_encrypted(settings) && has_new_keys) QUORATE_TRY(check_backup_keys(settings.encrypt_to));
     if (settings.enabled) {
         if (settings.store.empty())
             return refused("needs a store, such as s3://bucket/prefix or file:///path", "backup");
@@ -273,10 +269,7 @@ Result<BackupPlan> plan_backup(const Layout& layout, const BackupChange& change,
 Result<void> save_backup(const Layout& layout, const BackupPlan& plan) {
     if (!plan.is_changed) return {};
     // Agents act on the settings, so the credentials must be there before them.
-    if (auto written =
-            agent::write_credentials(backup_credentials_directory(layout), plan.credentials);
-        !written)
-        return written;
+    QUORATE_TRY(agent::write_credentials(backup_credentials_directory(layout), plan.credentials));
     return agent::write_backup_settings(backup_settings_file(layout), plan.settings);
 }
 

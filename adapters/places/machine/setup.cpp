@@ -13,7 +13,7 @@ constexpr int format = 1;
 
 Result<void> set_all(agent::Choices& choices, const nlohmann::json& settings) {
     for (const auto& [key, value] : settings.items())
-        if (auto done = agent::set(choices, key, value.get<std::string>()); !done) return done;
+        QUORATE_TRY(agent::set(choices, key, value.get<std::string>()));
     return {};
 }
 
@@ -79,10 +79,9 @@ Result<void> check_quota_fits_disk(const agent::Choices& before, const agent::Ch
 }
 
 Result<std::optional<Setup>> read_setup(const std::filesystem::path& file) {
-    auto content = read_file(file);
-    if (!content) return tl::unexpected(content.error());
-    if (!*content) return std::optional<Setup>();
-    return std::optional(QUORATE_TRY(parse_setup(**content, file)));
+    auto content = QUORATE_TRY(read_file(file));
+    if (!content) return std::optional<Setup>();
+    return std::optional(QUORATE_TRY(parse_setup(*content, file)));
 }
 
 Result<Setup> parse_setup(const std::string& text, const std::filesystem::path& file) {

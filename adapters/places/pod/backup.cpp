@@ -40,10 +40,9 @@ Result<void> fetch_credentials(const kube::Client& client, const kube::Names& na
 // The backup's pod gets a client certificate, and never the CA's key. It has the agents' name,
 // because etcd gives snapshots only to a user with the role root.
 Result<void> keep_backup_pod_certificate(const kube::Client& client, const kube::Names& names) {
-    const auto ca = pki::read_ca(kube::pod_pki_dir);
-    if (!ca) return tl::unexpected(ca.error());
-    if (!*ca) return unavailable("holds no CA yet", kube::pod_pki_dir);
-    return kube::ensure_client_secret(client, names, backup_pod_client, **ca, clock::wall(),
+    const auto ca = QUORATE_TRY(pki::read_ca(kube::pod_pki_dir));
+    if (!ca) return unavailable("holds no CA yet", kube::pod_pki_dir);
+    return kube::ensure_client_secret(client, names, backup_pod_client, *ca, clock::wall(),
                                       backup_secret_deadline, pki::client_name);
 }
 
@@ -64,9 +63,8 @@ agent::BackupSpec backup_of_any_pod(const std::filesystem::path& config) {
 
 Result<agent::Variables> begin_variables(const std::filesystem::path& config) {
     const std::filesystem::path file = config / "begin-from.json";
-    const auto text = read_file(file);
-    if (!text) return tl::unexpected(text.error());
-    const nlohmann::json json = json_in(text->value_or("{}"));
+    const auto text = QUORATE_TRY(read_file(file));
+    const nlohmann::json json = json_in(text.value_or("{}"));
     if (!json.is_object()) return refused("is not a JSON object; run helm upgrade again", file);
     agent::Variables all;
     for (const auto& [name, value] : json.items())
@@ -80,8 +78,7 @@ agent::BackupSpec backup_spec_of(const std::filesystem::path& config,
     agent::BackupSpec backup = backup_of_any_pod(config);
     backup.fetch_secrets = [api = std::move(client), names, key = backup.signing_key](
                                const agent::BackupSettings& settings) -> Result<void> {
-        if (auto kept = kube::ensure_backup_key(*api, names, key, backup_secret_deadline); !kept)
-            return kept;
+        QUORATE_TRY(kube::ensure_backup_key(*api, names, key, backup_secret_deadline));
         return settings.pod.empty() ? fetch_credentials(*api, names, settings)
                                     : keep_backup_pod_certificate(*api, names);
     };
@@ -102,8 +99,7 @@ agent::BackupSpec backup_spec_of(const std::filesystem::path& config,
 
 Result<void> with_begin_variables(const agent::BackupSpec& backup, const Warn& warn,
                                   const std::function<Result<void>()>& begin) {
-    auto variables = begin_variables(backup.settings.parent_path());
-    if (!variables) return tl::unexpected(variables.error());
+    auto variables = QUORATE_TRY(begin_variables(backup.settings.parent_path()));
     // Settings that cannot be read are the backup's problem; they must not keep etcd down.
     const agent::BackupSettings settings = agent::read_backup_settings(backup.settings)
                                                .value_or(std::nullopt)
@@ -113,17 +109,17 @@ Result<void> with_begin_variables(const agent::BackupSpec& backup, const Warn& w
     const bool may_begin = !present(volume / "etcd" / "member");
     Result<void> secrets;
     if (may_begin && settings.enabled && settings.pod.empty()) {
-        (*variables)["QUORATE_BACKUP_STORE"] = settings.store;
-        const auto from = variables->find("QUORATE_BEGIN_FROM");
-        const bool has_own_key = from != variables->end() && from->second != settings.store &&
+        variables["QUORATE_BACKUP_STORE"] = settings.store;
+        const auto from = variables.find("QUORATE_BEGIN_FROM");
+        const bool has_own_key = from != variables.end() && from->second != settings.store &&
                                  std::getenv("AWS_ACCESS_KEY_ID") != nullptr;
         secrets = backup.fetch_secrets(settings);
         if (!secrets) warn(text_of(secrets.error()));
         if (!has_own_key)
-            variables->merge(
+            variables.merge(
                 agent::store_variables(settings, backup.credentials).value_or(agent::Variables()));
     }
-    const ScopedVariables scope(*variables);
+    const ScopedVariables scope(variables);
     Result<void> begun = begin();
     // `kubectl quorate status` shows only the last line of a container that has exited.
     if (!begun && !secrets) begun.error().what += ". Mend this first: " + text_of(secrets.error());

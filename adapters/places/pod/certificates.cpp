@@ -50,7 +50,7 @@ agent::CertificatesSpec certificates_of(const Pod& pod,
     certificates.renew = [client = std::move(client), names = pod.names, dir = certificates.dir,
                           renew = std::move(certificates.renew)]() -> Result<void> {
         const auto kept = kube::ensure_ca(*client, names, dir);
-        if (auto renewed = renew(); !renewed) return renewed;
+        QUORATE_TRY(renew());
         // Without the API server, the files on the volume stay in use.
         if (!kept && kept.error().kind == FailureKind::refused) return kept;
         return {};

@@ -27,10 +27,9 @@ Result<std::optional<agent::SideProgramSpec>> control_plane_of(
             file);
     const std::vector<std::string>& command = given.empty() ? configured.control_plane : given;
     if (command.empty()) return std::optional<agent::SideProgramSpec>();
-    const auto program = program_in_image(command.front());
-    if (!program) return tl::unexpected(program.error());
+    const auto program = QUORATE_TRY(program_in_image(command.front()));
     agent::SideProgramSpec spec;
-    spec.program = *program;
+    spec.program = program;
     spec.arguments.assign(command.begin() + 1, command.end());
     spec.grace = configured.choices.control_plane_grace;
     spec.backoff = {configured.choices.policy.restart_backoff_min,

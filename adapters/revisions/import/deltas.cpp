@@ -177,11 +177,10 @@ Result<std::vector<Loss>> losses_of_deltas(const fs::path& base,
                                            std::map<std::string, std::int64_t> guessed) {
     std::set<std::int64_t> known;
     bool has_users = false;
-    auto walked = disk::walk_db_without(base, "key", [&](const disk::DbRecord& record) {
+    QUORATE_TRY(disk::walk_db_without(base, "key", [&](const disk::DbRecord& record) {
         if (record.bucket == "lease") known.insert(granted_lease(record.value).id);
         has_users |= record.bucket == "authUsers" || record.bucket == "authRoles";
-    });
-    if (!walked) return tl::unexpected(walked.error());
+    }));
     std::erase_if(guessed, [&](const auto& key) { return known.contains(key.second); });
     std::vector<Loss> losses;
     if (has_users)

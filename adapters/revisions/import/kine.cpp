@@ -19,9 +19,8 @@ constexpr std::string_view high_water = "quorate-highwater";
 // A state.db-wal of another moment gives a database that can be read, and lacks rows.
 Result<void> check_whole(sql::Connection& database, const fs::path& file) {
     std::string found;
-    auto done = database.run("PRAGMA integrity_check(1)",
-                             [&](const sql::Row& row) { found = row.bytes(0); });
-    if (!done) return done;
+    QUORATE_TRY(database.run("PRAGMA integrity_check(1)",
+                             [&](const sql::Row& row) { found = row.bytes(0); }));
     if (found == "ok") return {};
     return refused(
         "the file is damaged, or its state.db-wal was copied at a different time: " + found, file);
@@ -31,10 +30,9 @@ Result<void> check_whole(sql::Connection& database, const fs::path& file) {
 Result<void> check_size(sql::Connection& database, const fs::path& file, const fs::path& to,
                         Bytes size_max) {
     bool is_computed = false;
-    auto listed = database.run("PRAGMA table_xinfo(kine)", [&](const sql::Row& column) {
+    QUORATE_TRY(database.run("PRAGMA table_xinfo(kine)", [&](const sql::Row& column) {
         is_computed |= column.number(6) != 0;
-    });
-    if (!listed) return listed;
+    }));
     if (is_computed) return refused("its table kine has a computed column", file);
     const auto size =
         QUORATE_TRY(database.number("SELECT sum(length(name)) + total(length(value)) FROM kine"));

@@ -53,12 +53,11 @@ std::string kine_rows(Revision after, Revision last) {
 Result<Revision> compacted_by_kine(sql::Connection& database) {
     Revision compacted;
     // MySQL also finds names that differ in their case.
-    auto read = database.run("SELECT name, prev_revision FROM kine WHERE name = 'compact_rev_key'",
+    QUORATE_TRY(database.run("SELECT name, prev_revision FROM kine WHERE name = 'compact_rev_key'",
                              [&](const sql::Row& row) {
                                  if (row.bytes(0) == kine_compact_row)
                                      compacted = std::max(compacted, Revision{row.number(1)});
-                             });
-    if (!read) return tl::unexpected(read.error());
+                             }));
     return compacted;
 }
 
@@ -110,14 +109,13 @@ Result<bool> KineLog::continues(sql::Connection& database, Revision last) const 
     const auto compacted = QUORATE_TRY(compacted_by_kine(database));
     bool is_there = newest_ <= compacted;  // then it may be gone
     bool has_others = false;
-    auto read = database.run(kine_rows(Revision{newest_.value - 1}, last), [&](const sql::Row& of) {
+    QUORATE_TRY(database.run(kine_rows(Revision{newest_.value - 1}, last), [&](const sql::Row& of) {
         const KineRow row = read_row(of);
         if (row.id == newest_.value)
             is_there = row.name == newest_name_ && row.value == newest_value_;
         else
             has_others |= !fills_a_gap(row);
-    });
-    if (!read) return tl::unexpected(read.error());
+    }));
     return is_there && !has_others;
 }
 

@@ -140,10 +140,9 @@ ZipReader::~ZipReader() = default;
 Result<void> ZipReader::write(std::string_view bytes) {
     using enum Parts::Expects;
     while (!bytes.empty() && parts_->expects != nothing) {
-        auto taken = parts_->expects == header    ? parts_->take_header(bytes)
-                     : parts_->expects == content ? parts_->take_content(bytes)
-                                                  : parts_->take_descriptor(bytes);
-        if (!taken) return taken;
+        QUORATE_TRY(parts_->expects == header    ? parts_->take_header(bytes)
+                    : parts_->expects == content ? parts_->take_content(bytes)
+                                                 : parts_->take_descriptor(bytes));
     }
     return {};
 }

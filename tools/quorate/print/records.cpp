@@ -57,7 +57,7 @@ Result<std::unique_ptr<journal::Source>> open_source(const std::filesystem::path
 Result<void> for_each_record(const journal::Source& source, EventSeq from,
                              const std::function<void(const api::Explained&)>& visit) {
     std::optional<Failure> failure;
-    auto read = source.for_each(from, [&](EventSeq seq, std::string_view bytes) {
+    QUORATE_TRY(source.for_each(from, [&](EventSeq seq, std::string_view bytes) {
         const auto record = explained(seq, bytes);
         if (!record) {
             failure = record.error();
@@ -65,8 +65,7 @@ Result<void> for_each_record(const journal::Source& source, EventSeq from,
         }
         visit(*record);
         return true;
-    });
-    if (!read) return read;
+    }));
     if (failure) return tl::unexpected(*failure);
     return {};
 }
@@ -74,13 +73,12 @@ Result<void> for_each_record(const journal::Source& source, EventSeq from,
 Result<std::vector<api::Explained>> last_decisions(const journal::Source& source, std::size_t count,
                                                    Decisions which) {
     std::deque<api::Explained> last;
-    auto read = for_each_record(source, source.first(), [&](const api::Explained& record) {
+    QUORATE_TRY(for_each_record(source, source.first(), [&](const api::Explained& record) {
         if (which == Decisions::main ? !record.is_main : record.reason.empty()) return;
         if (which == Decisions::main) forget_repeated(last, record);
         last.push_back(record);
         if (last.size() > count) last.pop_front();
-    });
-    if (!read) return tl::unexpected(read.error());
+    }));
     return std::vector<api::Explained>(last.begin(), last.end());
 }
 
@@ -88,11 +86,10 @@ Result<api::Explained> decision_at(const journal::Source& source, EventSeq seq) 
     const std::string range = "this journal holds events " + std::to_string(source.first().value) +
                               " to " + std::to_string(source.last().value);
     std::optional<Result<api::Explained>> found;
-    auto read = source.for_each(seq, [&](EventSeq at, std::string_view bytes) {
+    QUORATE_TRY(source.for_each(seq, [&](EventSeq at, std::string_view bytes) {
         if (at == seq) found = explained(at, bytes);
         return false;
-    });
-    if (!read) return tl::unexpected(read.error());
+    }));
     if (!found) return refused("no such event; " + range, "--event");
     return std::move(*found);
 }

@@ -34,11 +34,10 @@ void bind_plan(RestorePlan& plan, const std::optional<ClusterRecord>& record) {
 }
 
 Result<RestorePlan> read_restore_plan(const machine::Layout& layout) {
-    const auto text = read_file(file_in(layout));
-    if (!text) return tl::unexpected(text.error());
-    if (!*text)
+    const auto text = QUORATE_TRY(read_file(file_in(layout)));
+    if (!text)
         return refused("there is no plan; create one with quorate restore plan", layout.root());
-    const auto json = json_in(**text);
+    const auto json = json_in(*text);
     try {
         RestorePlan plan{{json.at("source"),
                           json.at("snapshot"),

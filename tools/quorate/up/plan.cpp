@@ -48,8 +48,7 @@ Result<machine::Assignments> assignments_of(const UpArguments& arguments,
 Result<agent::Choices> choices_of(const machine::Assignments& assigned,
                                   const machine::Layout& layout) {
     agent::Choices choices;
-    if (auto read = agent::set_from_yaml(choices, layout.config()); !read)
-        return tl::unexpected(read.error());
+    QUORATE_TRY(agent::set_from_yaml(choices, layout.config()));
     for (const auto& [key, value] : assigned)
         if (auto done = agent::set(choices, key, value); !done)
             return refused(done.error().what, "--set");
@@ -89,10 +88,9 @@ Result<std::optional<machine::Setup>> former_setup(const machine::Layout& layout
 
 Result<Desired> desired_of(const UpArguments& arguments, const machine::Layout& layout) {
     Desired desired{default_replicas, PodManagement::parallel};
-    auto before = machine::read_desired(layout.desired());
-    if (!before) return tl::unexpected(before.error());
-    if (*before)
-        desired = **before;
+    auto before = QUORATE_TRY(machine::read_desired(layout.desired()));
+    if (before)
+        desired = *before;
     else if (const auto known = former_addresses(layout))
         desired.replicas = known->replicas;
     if (arguments.replicas) desired.replicas = static_cast<std::uint32_t>(*arguments.replicas);
@@ -129,13 +127,11 @@ Result<void> check_beginning(const UpArguments& arguments, const UpPlan& plan) {
     }
     if (plan.desired.replicas == 0)
         return refused("needs at least one replica; add --replicas 3", "--from");
-    if (const auto moment = moment_of(arguments.moment); !moment)
-        return tl::unexpected(moment.error());
+    QUORATE_TRY(moment_of(arguments.moment));
     Source source = source_of_from(arguments, plan.layout);
     source.quota = agent::quota_in_force(agent::extra_arguments_of(plan.setup.choices));
-    const auto size = check_source(source, warn);
-    if (!size) return tl::unexpected(size.error());
-    if (auto room = check_room(plan.layout.replica(Ordinal{0}), size->value); !room) return room;
+    const auto size = QUORATE_TRY(check_source(source, warn));
+    QUORATE_TRY(check_room(plan.layout.replica(Ordinal{0}), size.value));
     return check_volumes_are_empty(plan.layout);
 }
 
