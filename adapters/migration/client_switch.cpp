@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <sys/inotify.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -29,6 +30,25 @@ void FolderChanges::await(Span patience) const {
     std::array<char, 4096> events;
     while (::read(events_.get(), events.data(), events.size()) > 0)
         continue;
+}
+
+// A terminal that is closed must not end it halfway. What the command starts must not inherit the
+// socket, and may write files that a service reads as another user.
+Result<SwitchCommand> SwitchCommand::prepare(const std::string& command, mode_t umask) {
+    std::array<int, 2> ends{};
+    if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0)
+        return failed("prepare", errno, "--then");
+    SwitchCommand prepared;
+    prepared.text_ = command;
+    prepared.socket_ = FileDescriptor(ends[0]);
+    const FileDescriptor theirs(ends[1]);
+    std::ostringstream script;
+    script << "trap '' HUP INT; umask " << std::oct << umask
+           << "; read -r _ <&9 || exit 0; /bin/sh -c \"$1\" 9<&-; echo $? >&9";
+    const auto shell = spawn(
+        {.command = {"/bin/sh", "-c", script.str(), "sh", command}, .descriptor_9 = theirs.get()});
+    if (!shell) return failed("start", shell.error().value(), "/bin/sh");
+    return prepared;
 }
 
 bool ClientSwitch::is_attended() const { return machine::is_held(file("lock")); }
@@ -79,17 +99,17 @@ Result<machine::FileLock> ClientSwitch::attend() const {
     return refused("another `migrate apply` is waiting to run its --then, or is running it", "");
 }
 
-Result<bool> ClientSwitch::take_offer(const std::string& command, mode_t umask) const {
+Result<bool> ClientSwitch::take_offer(const SwitchCommand& command) const {
     const auto running = QUORATE_TRY(machine::FileLock::wait(file("running")));
     constexpr int not_taken = 2;
-    // A terminal that is closed must not end it halfway. What the command starts must not inherit
-    // the lock, and may write files that a service reads as another user.
-    std::ostringstream script;
-    script << "trap '' HUP INT; mv \"$1\" \"$2\" 2>/dev/null || exit " << not_taken
-           << "; sync \"${2%/*}\"; umask " << std::oct << umask
-           << "; /bin/sh -c \"$4\" 9<&- || exit 1; mv \"$2\" \"$3\"; exit 0";
-    const auto shell = spawn({.command = {"/bin/sh", "-c", script.str(), "sh", file("offered"),
-                                          file("begun"), file("finished"), command},
+    // A shell, because it outlives this process, and holds the lock until the command has ended.
+    const std::string script =
+        R"(trap '' HUP INT; mv "$1" "$2" 2>/dev/null || exit )" + std::to_string(not_taken) +
+        R"(; sync "${2%/*}"; echo >&0 && read -r status && [ "$status" = 0 ] || exit 1; )"
+        R"(mv "$2" "$3"; exit 0)";
+    const auto shell = spawn({.command = {"/bin/sh", "-c", script, "sh", file("offered"),
+                                          file("begun"), file("finished")},
+                              .input = command.socket(),
                               .descriptor_9 = running.descriptor()});
     if (!shell) return failed("start", shell.error().value(), "/bin/sh");
     int status = 0;
@@ -97,7 +117,7 @@ Result<bool> ClientSwitch::take_offer(const std::string& command, mode_t umask) 
         continue;
     if (status == 0) return true;
     if (WIFEXITED(status) && WEXITSTATUS(status) == not_taken) return false;
-    return refused("this command failed: " + command, "--then");
+    return refused("this command failed: " + command.text(), "--then");
 }
 
 }  // namespace quorate::migration

@@ -3,7 +3,7 @@
 // killed, so one rename decides whether the switch begins:
 //
 //     migration-switch.offered   made by the process; deleted by it if no command takes it in time
-//     migration-switch.begun     renamed to this by the shell that then runs --then
+//     migration-switch.begun     renamed to this by the shell that then begins --then
 //     migration-switch.finished  renamed to this by that shell when --then has succeeded
 //     migration-switch.failed    renamed to this by the process before it reopens the old store
 //     migration-switch.lock      held by the command
@@ -33,6 +33,22 @@ class FolderChanges {
     FileDescriptor events_;
 };
 
+// A shell that waits to run --then once. It keeps the rights that its caller had when it was
+// started, and touches none of the cluster's files. Unless it has begun, it ends with its caller.
+class SwitchCommand {
+  public:
+    // `umask`: the mask of file modes that the command runs with.
+    static Result<SwitchCommand> prepare(const std::string& command, mode_t umask);
+
+    const std::string& text() const { return text_; }
+    // A line that is written to this socket begins the command. The answer is its exit status.
+    int socket() const { return socket_.get(); }
+
+  private:
+    std::string text_;
+    FileDescriptor socket_;
+};
+
 class ClientSwitch {
   public:
     explicit ClientSwitch(std::filesystem::path folder) : folder_(std::move(folder)) {}
@@ -57,10 +73,9 @@ class ClientSwitch {
 
     // For the command. Refused: another one attends, or its --then still runs.
     Result<machine::FileLock> attend() const;
-    // Takes the offer and runs this shell command, which goes on if this process is killed. False:
-    // the offer was withdrawn first. Fails if the command does. The caller must attend.
-    // `umask`: the mask of file modes that the command runs with.
-    Result<bool> take_offer(const std::string& command, mode_t umask) const;
+    // Takes the offer and runs this command, which goes on if this process is killed. False: the
+    // offer was withdrawn first. Fails if the command does. The caller must attend.
+    Result<bool> take_offer(const SwitchCommand& command) const;
 
   private:
     std::filesystem::path file(const char* suffix) const {

@@ -1,7 +1,10 @@
 #include "adapters/migration/open_source.hpp"
 
+#include <pwd.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <array>
 #include <cctype>
 #include <cerrno>
 #include <cstdlib>
@@ -26,16 +29,62 @@ namespace fs = std::filesystem;
 
 constexpr std::string_view sqlite = "sqlite:";
 
+fs::path sqlite_file(const std::string& place) {
+    const std::size_t begin = place.starts_with("sqlite://") ? 9 : sqlite.size();
+    return place.substr(begin, place.find('?') - begin);
+}
+
+bool is_denied(const fs::path& path, int mode) {
+    return ::access(path.c_str(), mode) != 0 && errno == EACCES;
+}
+
+// Refused: this user lacks a right. `paths`: `path` and what else needs `rights`, as shell words.
+tl::unexpected<Failure> lacks_rights(const std::string& doing, const fs::path& path,
+                                     const std::string& rights, const std::string& paths) {
+    const passwd* known = ::getpwuid(::getuid());
+    const std::string user = known != nullptr ? known->pw_name : std::to_string(::getuid());
+    std::string closed;
+    for (fs::path up = path.parent_path(); is_denied(up, X_OK) && up.has_relative_path();
+         up = up.parent_path())
+        closed.insert(0, " " + as_word(up));
+    const std::string grant = "setfacl -m u:" + user + ":";
+    return refused(
+        "the migration runs as the user " + user + ", and cannot " + doing +
+            "; to allow it, run as root: " + (closed.empty() ? "" : grant + "x" + closed + " && ") +
+            grant + rights + " " + paths,
+        path);
+}
+
+// SQLite would open it for reading only, and the migration would fail when it closes the source.
+Result<void> check_writable(const fs::path& file) {
+    const fs::path folder = file.has_parent_path() ? file.parent_path() : ".";
+    if (is_denied(folder, W_OK) ||
+        std::ranges::any_of(std::array{"", "-wal", "-shm"},
+                            [&](auto end) { return is_denied(file.string() + end, R_OK | W_OK); }))
+        return lacks_rights("write this database and its directory", file, "rwX",
+                            as_word(folder) + " " + as_word(file) + "*");
+    if (::access(file.c_str(), W_OK) != 0 && errno == EROFS) return failed("write", errno, file);
+    return {};
+}
+
 Result<std::unique_ptr<Source>> open_file(const fs::path& file) {
+    QUORATE_TRY(check_writable(file));
     std::error_code error;
     if (!fs::is_regular_file(file, error)) return refused("no such file", file);
     return kine_source([file] { return sql::open_sqlite(file, sql::Access::write); },
                        "kine in " + file.string());
 }
 
+// Under sudo it is that of root. libpq fails if it may not look for a certificate there.
+void forget_closed_home() {
+    if (const char* home = std::getenv("HOME"); home != nullptr && is_denied(home, X_OK))
+        ::unsetenv("HOME");
+}
+
 using OpenServer = Result<std::unique_ptr<sql::Connection>>(const std::string& address,
                                                             const std::string& password);
 Result<std::unique_ptr<Source>> open_server(const MigrationSource& source, OpenServer& open) {
+    forget_closed_home();
     const std::string password =
         source.password_file.empty() ? "" : QUORATE_TRY(read_password(source.password_file));
     return kine_source(
@@ -79,10 +128,7 @@ Result<std::unique_ptr<Source>> open_source(const MigrationSource& source, const
     const bool is_etcd = place.starts_with("https://") || place.starts_with("http://");
     if (!is_etcd && !source.user.empty())
         return refused("is for an etcd; the user of a database is part of its address", "--user");
-    if (place.starts_with(sqlite)) {
-        const std::size_t begin = place.starts_with("sqlite://") ? 9 : sqlite.size();
-        return open_file(place.substr(begin, place.find('?') - begin));
-    }
+    if (place.starts_with(sqlite)) return open_file(sqlite_file(place));
     if (has_password(place))
         return refused(
             "contains a password, which other users of this machine can see; use --password-file",
@@ -98,6 +144,21 @@ Result<std::unique_ptr<Source>> open_source(const MigrationSource& source, const
     if (present(place)) return refused("is a file; did you mean sqlite:" + place + "?", place);
     return refused(std::string("is not a valid source; specify ") + migration_source_help,
                    without_secrets(place));
+}
+
+Result<void> check_password_is_readable(const MigrationSource& source) {
+    const std::string& file = source.password_file;
+    if (!is_denied(file, R_OK)) return {};
+    return lacks_rights("read this file", file, "r", as_word(file));
+}
+
+SourceFiles files_of(const MigrationSource& source) {
+    SourceFiles files;
+    if (source.place.starts_with(sqlite)) files.store = sqlite_file(source.place);
+    if (source.place.starts_with('/')) files.store = source.place;
+    for (const std::string& path : {source.keys, source.password_file})
+        if (!path.empty()) files.credentials.emplace_back(path);
+    return files;
 }
 
 Result<std::vector<Loss>> agreed_losses(Source& source, const Consent& consent) {

@@ -21,6 +21,15 @@ Result<std::unique_ptr<Source>> open_source(const MigrationSource& source,
                                             const std::filesystem::path& scratch,
                                             const std::filesystem::path& etcd = {});
 
+// The files of this machine that open_source() uses.
+struct SourceFiles {
+    std::filesystem::path store;  // a database or a data directory, which is written; empty: none
+    std::vector<std::filesystem::path> credentials;  // files and directories, which are only read
+};
+SourceFiles files_of(const MigrationSource& source);
+// Refused: this user may not open that file, though root may have opened it for this command.
+Result<void> check_password_is_readable(const MigrationSource& source);
+
 // What the source holds now and no copy has. Refused: some of it lacks consent.
 Result<std::vector<Loss>> agreed_losses(Source& source, const Consent& consent);
 

@@ -48,6 +48,10 @@ class RealMigration final : public MigrationPorts {
     }
 
     Saved save(MigrationPhase phase) override {
+        if (const auto shared = target_.share(phase); !shared) {
+            note(shared.error());
+            return Saved::no;
+        }
         const MigrationPhase before = std::exchange(state_.phase, phase);
         const auto written = files_.write_state(state_);
         if (written) return Saved::yes;

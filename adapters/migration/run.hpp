@@ -27,6 +27,9 @@ class MigrationTarget {
     virtual Result<Ended> make_empty() = 0;
     virtual Result<Ended> hand_over() = 0;
 
+    // Lets other machines know a phase that is about to be saved. A failure keeps the run out of
+    // it.
+    virtual Result<void> share(MigrationPhase) { return {}; }
     // Runs a call to the source, which may take minutes while its database restarts.
     virtual void during(const std::function<void()>& call) { call(); }
     // The fields of TaskEnded with these names.

@@ -55,6 +55,7 @@ struct JsonFields<migration::MigrationState> {
         field("ended_request", x.result.request);
         field("exit", x.result.exit);
         field("message", x.result.message);
+        field("waits_for", x.waits_for);
         field("earlier_operation", x.earlier_operation);
     }
 };
@@ -70,6 +71,19 @@ struct JsonFields<migration::MigrationRequest> {
         field("timeout_us", x.timeout.us);
         field("directory", x.directory);
         field("environment", x.environment);
+    }
+};
+
+template <>
+struct JsonFields<migration::MigrationClaim> {
+    static void of(auto& field, auto& x) {
+        field("server_id", x.server_id);
+        field("server", x.server);
+        field("directory", x.directory);
+        field("source", x.source);
+        field("token", x.token);
+        field("phase", x.phase);
+        field("runs", x.runs);
     }
 };
 
@@ -124,6 +138,15 @@ Result<void> MigrationFiles::retire(OperationId id) const {
     if (const auto now = read_request(); now && (!*now || (*now)->id != id)) return {};
     QUORATE_TRY(remove_tree(request()));
     return sync(folder_);
+}
+
+Result<std::optional<MigrationClaim>> MigrationFiles::read_claim() const {
+    return read_migration_file<MigrationClaim>(claim(), "phase");
+}
+
+Result<void> MigrationFiles::write_claim(const std::optional<MigrationClaim>& now) const {
+    if (!now) return remove_tree(claim());
+    return replace_file(claim(), json_line(agent::encoded(*now)) + "\n");
 }
 
 bool may_be_closed(const MigrationState& state) {

@@ -2,6 +2,7 @@
 //
 //     migration.json           plan, phase and journal; written under migration.lock
 //     migration-request.json   what a command has asked for, until that has ended
+//     migration-claim.json     on servers: which one keeps the migration; the only one they share
 #pragma once
 
 #include <cstdint>
@@ -49,12 +50,13 @@ struct MigrationResult {
 
 struct MigrationState {
     MigrationSource source;
-    std::string token;
+    std::string token;  // empty: see is_taken_over()
     MigrationPhase phase = MigrationPhase::planned;
     Revision revision;  // the migration has written no later one to the new cluster; 0: unknown
     std::vector<MigrationRun> runs;  // the last ones, oldest first
     std::string then;                // --then of the last `apply`
     MigrationResult result;          // of the last request that has ended
+    std::string waits_for;           // what has kept the new cluster from being ready for long
     OperationId earlier_operation;   // in a pod: that of the record when the copy was handed over
 };
 
@@ -72,6 +74,18 @@ struct MigrationRequest {
     std::vector<std::string> environment;  // NAME=value
 };
 
+// What all servers know of the migration that one of them keeps. It holds no credentials.
+struct MigrationClaim {
+    std::uint64_t server_id = 0;
+    std::string server;     // its name
+    std::string directory;  // its --dir
+    std::string source;     // MigrationSource::place, without parameters
+    std::string token;
+    MigrationPhase phase = MigrationPhase::planned;  // see core/rules/migration_takeover.hpp
+    bool runs = false;                               // false: it is done, or has parked
+    bool operator==(const MigrationClaim&) const = default;
+};
+
 class MigrationFiles {
   public:
     explicit MigrationFiles(std::filesystem::path folder) : folder_(std::move(folder)) {}
@@ -79,6 +93,7 @@ class MigrationFiles {
     const std::filesystem::path& folder() const { return folder_; }
     std::filesystem::path state() const { return folder_ / "migration.json"; }
     std::filesystem::path request() const { return folder_ / "migration-request.json"; }
+    std::filesystem::path claim() const { return folder_ / "migration-claim.json"; }
     std::filesystem::path lock() const { return folder_ / "migration.lock"; }
     std::filesystem::path log() const { return folder_ / "migration.stderr"; }
 
@@ -92,10 +107,16 @@ class MigrationFiles {
     // Deletes the request, unless another one has taken its place.
     Result<void> retire(OperationId request) const;
 
+    Result<std::optional<MigrationClaim>> read_claim() const;
+    Result<void> write_claim(const std::optional<MigrationClaim>& claim) const;  // nullopt: deletes
+
   private:
     std::filesystem::path folder_;
 };
 
+// From a lost server. It has no credentials, so it can only be aborted, and leaves the source
+// alone.
+inline bool is_taken_over(const MigrationState& state) { return state.token.empty(); }
 // The source may refuse writes although the migration is not done.
 bool may_be_closed(const MigrationState& state);
 // It has begun to change the source or the new cluster, and is neither done nor aborted.

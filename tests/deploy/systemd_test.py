@@ -206,18 +206,6 @@ class OtherWaysToInstall(WithMachines):
         self.a.must(line)
         self.assert_key_is_kept()
 
-    def test_the_unit_of_the_manual_starts_a_migrated_cluster_at_boot(self):
-        there = " --dir /var/lib/quorate"
-        etcdctl = f"quorate wait --timeout 5m{there}; . /var/lib/quorate/client.env; etcdctl "
-        self.a.must(f"quorate up --replicas 1 --detach{there}; {etcdctl} put greeting hello")
-        unit = "\n".join(commands_in("docs/migration.md", "## Start at boot"))
-        self.a.must(f"echo {shlex.quote(unit)} >/etc/systemd/system/quorate-up.service; systemctl enable quorate-up")
-        for end in (self.a.shut_down, self.a.cut_power):
-            end()
-            self.a.boot()
-            until("the key", lambda: self.a.attempt(etcdctl + "get greeting").stdout.endswith("hello\n"))
-        self.assertEqual(len(json.loads(self.a.must("quorate status --output json" + there))["members"]), 1)
-
     def test_the_invitation_names_an_etcd_that_is_not_the_default(self):
         printed = self.a.must("quorate server install --cluster-init --etcd 3.5")
         self.b.must(re.search(r"quorate server install .*", printed).group())

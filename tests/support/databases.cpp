@@ -103,12 +103,11 @@ class Postgres final : public Server {
 class MariaDb final : public Server {
   public:
     explicit MariaDb(Words arguments) : Server(DatabaseKind::mariadb, std::move(arguments)) {
-        std::ofstream(dir_ / "init.sql")
-            << "CREATE DATABASE IF NOT EXISTS kubernetes;\n"
-               "CREATE USER IF NOT EXISTS kine@'127.0.0.1' IDENTIFIED BY '"
-            << password()
-            << "';\n"
-               "GRANT ALL ON kubernetes.* TO kine@'127.0.0.1';\n";
+        std::ofstream(dir_ / "init.sql") << "CREATE DATABASE IF NOT EXISTS kubernetes;\n"
+                                            "CREATE USER IF NOT EXISTS kine@'%' IDENTIFIED BY '"
+                                         << password()
+                                         << "';\n"
+                                            "GRANT ALL ON kubernetes.* TO kine@'%';\n";
         create({"mariadb-install-db", "--no-defaults", data_, small,
                 "--auth-root-authentication-method=normal", "--skip-test-db"});
         start();

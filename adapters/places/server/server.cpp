@@ -17,6 +17,7 @@
 #include "adapters/places/server/agent_keeper.hpp"
 #include "adapters/places/server/directory.hpp"
 #include "adapters/places/server/door.hpp"
+#include "adapters/places/server/migration_process.hpp"
 #include "adapters/places/server/server_place.hpp"
 #include "adapters/places/server/shared_files.hpp"
 #include "adapters/servers/hosts_file.hpp"
@@ -30,6 +31,9 @@ using PrintLine = std::function<void(const std::string&)>;
 constexpr Span tick_period = seconds(1);
 // A disk that fails does so every second.
 constexpr Span same_line_period = minutes(1);
+// While this server was off, it may have been removed, and its migration ended by another. After
+// this time without a majority the migration runs all the same, since the old store may be closed.
+constexpr Span migration_waits_for_majority = seconds(30);
 
 // sd_notify(3). Without systemd there is no such socket.
 void notify_systemd(const std::string& message) {
@@ -71,7 +75,8 @@ class Server {
                        {[this] { follow(); }, [this] { removed(); }, printer()}),
           door_(loop_, layout_, local_, replication_, {[this] { return serves_; }, printer()}),
           keeper_(loop_, layout_, local_.self.replica,
-                  {[this](const AgentKeeper::Service& service) { probed(service); }, printer()}) {}
+                  {[this](const AgentKeeper::Service& service) { probed(service); }, printer()}),
+          migration_(loop_, layout_, printer()) {}
 
     Result<ServerEnd> run() {
         adopted_ = agent::read_adopted_members(layout_).value_or(adopted_);
@@ -108,7 +113,8 @@ class Server {
         if (number == SIGHUP) return is_stopping_ ? void() : end_with(ServerEnd::reload);
         if (!std::exchange(is_stopping_, true)) print_line_("stopping; data is kept");
         notify_systemd("STOPPING=1");
-        keeper_.stop([this] { end_with(ServerEnd::stopped); });
+        // A migration that stops still uses this server and its etcd.
+        migration_.stop([this] { keeper_.stop([this] { end_with(ServerEnd::stopped); }); });
     }
 
     void removed() {
@@ -125,6 +131,8 @@ class Server {
         for (const Result<void>& followed : {follow_network(), follow_clients()})
             if (!followed) print(text_of(followed.error()));
         follow();
+        if (replication_.view().is_confirmed || clock::since_boot() >= migrates_alone_at_)
+            migration_.tend();
         const std::string trouble = trouble_in(replication_.view());
         if (std::exchange(trouble_, trouble) != trouble && !trouble.empty()) {
             print_line_(trouble);
@@ -251,6 +259,7 @@ class Server {
     const machine::Layout layout_;
     const std::filesystem::path hosts_file_;
     const PrintLine print_line_;
+    const Instant migrates_alone_at_ = clock::since_boot() + migration_waits_for_majority;
     LocalServer local_;  // as it is on the disk
     bool has_followed_ = false;
     std::optional<consensus::SharedState> copied_;
@@ -274,6 +283,7 @@ class Server {
     Replication replication_;
     Door door_;
     AgentKeeper keeper_;
+    MigrationProcess migration_;
 };
 
 }  // namespace

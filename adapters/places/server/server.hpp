@@ -1,9 +1,10 @@
 // The process of `quorate server` on a machine that belongs to a cluster. It takes part in the
 // consensus, keeps the copies of the shared state and the hosts file current, and runs the agent.
 //
-//     quorate server ── quorate run (the agent) ── etcd
+//     quorate server ┬─ quorate run (the agent) ── etcd
+//                    └─ quorate migrate run, during a migration that was begun here
 //
-// etcd outlives both. The agent starts only once a majority of the servers has confirmed the state:
+// etcd outlives all. The agent starts only once a majority of the servers has confirmed the state:
 // the copy on a disk that was rolled back would confirm that disk.
 #pragma once
 

@@ -9,6 +9,7 @@
 #include "adapters/base/scratch.hpp"
 #include "adapters/machine/desired.hpp"
 #include "adapters/machine/seal.hpp"
+#include "adapters/migration/state.hpp"
 #include "adapters/pki/ca.hpp"
 #include "adapters/pki/signing_key.hpp"
 #include "adapters/places/machine/backup_setup.hpp"
@@ -38,10 +39,10 @@ constexpr std::pair<const char*, std::string pki::Ca::*> ca_parts[] = {
 constexpr const char* ca_revision = "ca:revision";
 
 std::vector<fs::path> fixed_paths() {
-    return {relative.setup(),          relative.name(),
-            relative.token(),          relative.pki() / pki::signing_key_file,
-            relative.tls_names(),      backup_settings_file(relative),
-            relative.adopted_members()};
+    return {relative.setup(),           relative.name(),
+            relative.token(),           relative.pki() / pki::signing_key_file,
+            relative.tls_names(),       backup_settings_file(relative),
+            relative.adopted_members(), migration::MigrationFiles(relative.cluster()).claim()};
 }
 
 fs::path generations_path() { return relative.cluster() / "generations"; }

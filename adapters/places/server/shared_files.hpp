@@ -1,5 +1,6 @@
 // The files that all servers of a cluster have in common: its settings and their generations, its
-// CA, name and token, and the settings, credentials and signing key of its backup.
+// CA, name and token, the settings, credentials and signing key of its backup, and the claim of a
+// migration.
 //
 // They are part of the state that the servers agree on. Each server keeps a copy in its directory,
 // under the same paths as `quorate up`, so all code that reads them works in both places. Code that

@@ -206,7 +206,9 @@ void Servers::join(Machine& machine, const Machine& door) {
     machine.await_line(" serves: ");
 }
 
-void Servers::form(std::size_t count, const Words& more) {
+void Servers::form(std::size_t count, const Words& more) { write_to(form_empty(count, more)); }
+
+std::string Servers::form_empty(std::size_t count, const Words& more) {
     while (machines_.size() < count)
         add_machine();
     found(at('a'), more);
@@ -216,7 +218,7 @@ void Servers::form(std::size_t count, const Words& more) {
         names += machines_[i].name();
     }
     await_steady(names);
-    write_to(names);
+    return names;
 }
 
 nlohmann::json Servers::status(const Machine& server) {

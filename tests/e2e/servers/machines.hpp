@@ -27,6 +27,7 @@ class Machine {
     // On the disk of its system, so it stays when the data disk is replaced.
     std::filesystem::path config_dir() const { return folder_ / "config"; }
 
+    Words here(Words command) const;  // a command that runs this one on the machine
     Ran run_here(Words command) const;
     Ran quorate(Words words) const;       // quorate WORDS --dir D
     std::string must(Words words) const;  // the same; returns its output, and throws on a failure
@@ -47,8 +48,6 @@ class Machine {
     std::string picture() const;  // for failures
 
   private:
-    Words here(Words command) const;
-
     std::string name_;
     std::string address_;
     std::filesystem::path folder_;
@@ -73,6 +72,8 @@ class Servers : public testing::Test {
     void join(Machine& machine, const Machine& door);
     // That many servers, and a writer. Returns when all of them count for a majority.
     void form(std::size_t count, const Words& more = {});
+    // The same without a writer. Returns their names.
+    std::string form_empty(std::size_t count, const Words& more = {});
 
     // Exactly these servers are listed, and all serve as voters.
     void await_steady(const std::string& names);

@@ -15,8 +15,12 @@
 #include "adapters/places/machine/generations.hpp"
 #include "adapters/places/machine/setup.hpp"
 #include "adapters/revisions/snapshot_writer.hpp"
+#include "adapters/servers/local_files.hpp"
+#include "adapters/status/findings.hpp"
+#include "core/rules/migration_takeover.hpp"
 #include "tools/quorate/give_up.hpp"
 #include "tools/quorate/home.hpp"
+#include "tools/quorate/migration/claim.hpp"
 #include "tools/quorate/migration/report.hpp"
 #include "tools/quorate/remote/agents.hpp"
 #include "tools/quorate/remote/await.hpp"
@@ -48,7 +52,7 @@ class RunningCluster final : public migration::MigrationTarget {
         return refused(
             "a client has written to this cluster since the migration was interrupted, and a new "
             "copy would overwrite those writes; stop the client, then set its writes aside with: " +
-                cluster_.command("migrate abort"),
+                cluster_->command("migrate abort"),
             layout_.root());
     }
 
@@ -59,6 +63,9 @@ class RunningCluster final : public migration::MigrationTarget {
 
     // An API server that --then has started writes its lease within this time.
     static constexpr Span first_write_within = seconds(15);
+
+    // A shorter wait for the cluster is part of every restore.
+    static constexpr Span explains_wait_after = seconds(10);
 
     // True also when the changes up to `newest` cannot be read.
     bool has_client_writes(etcd::Client& member, Revision newest) const {
@@ -82,9 +89,31 @@ class RunningCluster final : public migration::MigrationTarget {
     }
     bool is_unattended() override { return !request_.then.empty() && !switch_.is_attended(); }
 
+    // The first phase is shared by check_empty(), and the last ones with the result.
+    Result<void> share(MigrationPhase phase) override {
+        if (phase == MigrationPhase::planned || phase == MigrationPhase::done ||
+            phase == MigrationPhase::aborted)
+            return {};
+        auto shared = share_phase(layout_, state_, phase, Claiming::holds);
+        return must_be_shared_first(phase) ? shared : Result<void>();
+    }
+
+    Result<void> await_claim(Claiming claiming) {
+        return await_cluster("a majority of the servers", [&]() -> Result<bool> {
+            const auto shared = share_phase(layout_, state_, state_.phase, claiming);
+            if (shared || shared.error().kind != FailureKind::refused) return shared.has_value();
+            return tl::unexpected(shared.error());
+        });
+    }
+
     Result<Ended> check_empty() override {
         QUORATE_TRY(switch_.forget());
-        const auto empty = must_be_empty(layout_, QUORATE_TRY(await_leader()));
+        const ServingMember leader = QUORATE_TRY(await_leader());
+        // The first check keeps the claim of a migration that has filled the cluster. Only the
+        // second one comes after every migration of another server.
+        auto empty = must_be_empty(layout_, leader);
+        if (empty) empty = await_claim(Claiming::begins);
+        if (empty) empty = must_be_empty(layout_, leader);
         was_refused_ = !empty && empty.error().kind == FailureKind::refused;
         QUORATE_TRY(empty);
         return Ended{};
@@ -99,7 +128,9 @@ class RunningCluster final : public migration::MigrationTarget {
         };
         const AuthStep auth = QUORATE_TRY(
             restore("copy of " + source.name(), write, state_.source.give_up, member.origin.epoch));
-        leader_ = QUORATE_TRY(await_leader()).client;
+        const ServingMember leader = QUORATE_TRY(await_leader());
+        leader_ = leader.client;
+        filled_ = leader.origin.etcd_cluster;
         return Ended{{TaskOutcome::done, state_.revision = repeater_->reached()},
                      auth == AuthStep::admit_agents ? agent::admission_in_words() : ""};
     }
@@ -123,7 +154,7 @@ class RunningCluster final : public migration::MigrationTarget {
             QUORATE_TRY(files_.write_state(state_));
         }
         const Instant began = clock::since_boot();
-        if (!QUORATE_TRY(on_leader<bool>([&] { return repeater_->repeat(*leader_, *news); })))
+        if (!QUORATE_TRY(on_leader<bool>([&] { return repeat(*news); })))
             return Ended{{TaskOutcome::needs_copy},
                          source.name() +
                              ": has a change that no single request can repeat, such as a deletion "
@@ -134,6 +165,19 @@ class RunningCluster final : public migration::MigrationTarget {
             closing_at_ = clock::since_boot();
         }
         return Ended{{TaskOutcome::done, state_.revision, took}};
+    }
+
+    // While this machine stood still, another server may have ended the migration. A change of the
+    // source must not get into what the cluster holds since.
+    Result<bool> repeat(const migration::News& news) {
+        if (!news.changes.empty()) {
+            const MemberStatus now = leader_->status(ask_deadline);
+            if (!now.answers) return unavailable("does not answer", "the new etcd");
+            if (filled_ == ClusterId{}) filled_ = now.cluster_id;
+            if (now.cluster_id != filled_)
+                return refused("was restored or rebuilt during the migration", "the new etcd");
+        }
+        return repeater_->repeat(*leader_, news);
     }
 
     Result<Ended> compare(migration::Source& source) override {
@@ -151,8 +195,15 @@ class RunningCluster final : public migration::MigrationTarget {
     }
 
     Result<Ended> hand_over() override {
-        if (!repeater_)
-            return switch_.withdraw_offer() ? await_switch() : Ended{{TaskOutcome::needs_copy}};
+        if (!repeater_) {
+            if (switch_.withdraw_offer()) return await_switch();
+            // While this machine was off, a person may have switched the clients.
+            const auto member = cluster_->member(MemberChoice::leader);
+            if (!member ||
+                !has_client_writes(*member->client, member->client->status(ask_deadline).revision))
+                return Ended{{TaskOutcome::needs_copy}};
+            return Ended{};
+        }
         // Without it, a key of Quorate's would stay in the cluster for ever.
         static_cast<void>(leader_->erase(migration::unused_revision_key, ask_deadline));
         ready_at_ = clock::since_boot();
@@ -202,10 +253,10 @@ class RunningCluster final : public migration::MigrationTarget {
     template <class T>
     Result<T> on_leader(const std::function<Result<T>()>& call) {
         Result<T> result = call();
-        Polling polling(cluster_, may_be_closed(state_) ? outage_while_closed_max : outage_max);
+        Polling polling(*cluster_, may_be_closed(state_) ? outage_while_closed_max : outage_max);
         while (!result && result.error().kind == FailureKind::unavailable && !stop_requested() &&
                polling.next()) {
-            if (const auto leader = MachineRemote(layout_).member(MemberChoice::leader))
+            if (const auto leader = cluster_->member(MemberChoice::leader))
                 leader_ = leader->client;
             result = call();
         }
@@ -214,22 +265,46 @@ class RunningCluster final : public migration::MigrationTarget {
 
     // `look` says whether it has come.
     Result<void> await_cluster(const std::string& what, const std::function<Result<bool>()>& look) {
-        Polling polling(cluster_, request_.timeout);
-        while (!stop_requested() && polling.next())
-            if (QUORATE_TRY(look())) return {};
+        Polling polling(*cluster_, request_.timeout);
+        const Instant explains_from = clock::since_boot() + explains_wait_after;
+        while (!stop_requested() && polling.next()) {
+            const bool is_over = QUORATE_TRY(look());
+            note_wait(is_over || clock::since_boot() < explains_from ? "" : obstacle());
+            if (is_over) return {};
+        }
         if (stop_requested()) return unavailable("the migration was interrupted", "");
         if (polling.cluster_has_stopped())
-            return unavailable("is not running; start it: " + cluster_.command("up"),
+            return unavailable("is not running; start it: " + start_command(layout_),
                                layout_.root());
-        return unavailable("timed out waiting for " + what + "; see " + cluster_.command("status"),
+        return unavailable("timed out waiting for " + what + "; see " + cluster_->command("status"),
                            "");
     }
 
-    // An earlier run may have left its restore to the agents.
+    // What the cluster cannot repair by itself. Empty: nothing is known.
+    std::string obstacle() {
+        std::string found;
+        for (const Finding& problem : cluster_->status().value_or(ClusterStatus()).problems)
+            if (problem.topic == Topic::agent || problem.topic >= Topic::quorum)
+                found = agent::headline_of(problem);
+        return found;
+    }
+
+    void note_wait(const std::string& obstacle) {
+        if (std::exchange(state_.waits_for, obstacle) != obstacle)
+            static_cast<void>(files_.write_state(state_));  // only people read it
+    }
+
+    // An earlier run may have left its restore to the agents. That of a lost keeper never ends.
     Result<void> await_no_operation() {
         return await_cluster("the end of another operation", [&]() -> Result<bool> {
-            const auto last = last_operation(cluster_);
-            return last && (!*last || has_ended(**last));
+            const auto last = last_operation(*cluster_);
+            if (!last) return false;
+            if (!*last || has_ended(**last)) return true;
+            if (const auto* restore = std::get_if<Restore>(&(*last)->what);
+                is_taken_over(state_) && restore && restore->keeps_revisions &&
+                restore->seed != seed_)
+                static_cast<void>(cancel_operation(*cluster_, (*last)->id));
+            return false;
         });
     }
 
@@ -237,7 +312,7 @@ class RunningCluster final : public migration::MigrationTarget {
         QUORATE_TRY(await_no_operation());
         Result<ServingMember> leader;
         QUORATE_TRY(await_cluster("a member that serves", [&]() -> Result<bool> {
-            leader = MachineRemote(layout_).member(MemberChoice::leader);
+            leader = cluster_->member(MemberChoice::leader);
             return leader.has_value();
         }));
         return leader;
@@ -254,7 +329,9 @@ class RunningCluster final : public migration::MigrationTarget {
         request.id = new_operation_id();
         request.epoch = epoch;
         request.title = "migration: restore of " + title;
-        request.what = Restore{.seed = Ordinal{0}, .keeps_revisions = true};
+        // A lost keeper may have been the only member, and a person has removed it.
+        request.what = Restore{
+            .seed = seed_, .keeps_revisions = true, .without_quorum = is_taken_over(state_)};
         const auto stage = [&]() -> Result<AuthStep> {
             const auto staging = QUORATE_TRY(agent::Staging::begin_upload(seed.volume, request.id));
             QUORATE_TRY(write(staging.snapshot()));
@@ -266,21 +343,21 @@ class RunningCluster final : public migration::MigrationTarget {
         // Until the restore is done, the cluster may hold either copy.
         state_.revision = repeater_ ? std::max(state_.revision, repeater_->reached()) : Revision{};
         QUORATE_TRY(files_.write_state(state_));
-        QUORATE_TRY(request_operation(cluster_, request));
+        QUORATE_TRY(await_claim(request_.aborts ? Claiming::aborts : Claiming::holds));
+        QUORATE_TRY(request_operation(*cluster_, request));
         QUORATE_TRY(await_cluster("the restore", [&] { return is_done(request); }));
         QUORATE_TRY(await_cluster("all replicas to serve", [&]() -> Result<bool> {
-            const auto status = cluster_status(layout_);
+            const auto status = cluster_->status();
             // The first replica serves, and lets leases end, long before all of them do.
-            if (const auto member = MachineRemote(layout_).member(MemberChoice::leader);
-                member && repeater_)
+            if (const auto member = cluster_->member(MemberChoice::leader); member && repeater_)
                 repeater_->renew_leases(*member->client);
-            return has_come({"steady", std::nullopt}, status);
+            return status && has_come({"steady", std::nullopt}, *status);
         }));
         return auth;
     }
 
     Result<bool> is_done(const Operation& request) {
-        const auto last = last_operation(cluster_);
+        const auto last = last_operation(*cluster_);
         if (!last || !*last || (*last)->id != request.id || !has_ended(**last)) return false;
         if ((*last)->stage == OperationStage::done) return true;
         return refused((*last)->failure.empty() ? "was cancelled" : (*last)->failure,
@@ -292,9 +369,11 @@ class RunningCluster final : public migration::MigrationTarget {
     migration::MigrationState& state_;
     const migration::MigrationFiles files_{layout_.cluster()};
     const migration::ClientSwitch switch_{files_.folder()};
-    MachineRemote cluster_{layout_};
+    const std::unique_ptr<MachineRemote> cluster_ = machine_remote(layout_);
+    const Ordinal seed_ = migration_replica(layout_);
     std::optional<migration::Repeater> repeater_;
     std::shared_ptr<etcd::Client> leader_;
+    ClusterId filled_;    // the etcd cluster that began with the copy; 0: not known yet
     Instant closing_at_;  // since boot
     Instant ready_at_;
     bool is_stopped_ = false;
@@ -309,7 +388,12 @@ class RequestedMigration {
 
     // Saves the result before its memory is freed, which would lengthen the stop of writes.
     Result<void> serve() {
-        state_.result = carry_out();
+        const migration::MigrationResult ended = carry_out();
+        if (ended.exit != 0 && migration_is_interrupted != 0 && is_server(layout_)) return {};
+        state_.result = ended;
+        state_.waits_for.clear();
+        // Without a majority, the others learn of it with the next request.
+        static_cast<void>(share_result(layout_, state_));
         // If the disk is full, the command reports that the result is missing.
         static_cast<void>(files_.write_state(state_));
         return files_.retire(request_.id);
@@ -345,6 +429,9 @@ class RequestedMigration {
     }
 
     migration::MigrationResult carry_out() {
+        // This server was off, and given up for lost. The source may have to stay closed.
+        if (const auto other = others_migration(layout_); other && is_under_way(state_))
+            return result(FailureCause::refusal, "another server has taken this migration over");
         if (!request_.aborts && request_.token != state_.token)
             return result(FailureCause::refusal,
                           "a newer plan has been made; run quorate migrate plan");
@@ -364,7 +451,8 @@ class RequestedMigration {
         if (is_hopeless)
             return result(FailureCause::other, "the process of the migration ended unexpectedly " +
                                                    std::to_string(starts_max) + " times; see " +
-                                                   files_.log().string());
+                                                   (is_server(layout_) ? "the log of this server"
+                                                                       : files_.log().string()));
         return result(FailureCause::other, ended.error());
     }
 
@@ -372,7 +460,7 @@ class RequestedMigration {
         if (state_.phase == MigrationPhase::switching) return {};
         // If the clients have moved by themselves, the source must stay closed.
         if (state_.phase == MigrationPhase::closing)
-            if (const auto member = MachineRemote(layout_).member(MemberChoice::leader))
+            if (const auto member = machine_remote(layout_)->member(MemberChoice::leader))
                 return cluster_.must_have_no_client_writes(*member->client);
         if (may_be_closed(state_)) return {};
         migration::Source& opened = *QUORATE_TRY(source());
@@ -403,6 +491,9 @@ class RequestedMigration {
                           "--token " +
                               state_.token);
         if (auto ended = run(true); !ended) return result(FailureCause::other, ended.error());
+        if (is_taken_over(state_))
+            return success("the migration is cancelled; if the old store refuses writes, run: " +
+                           command_to_reopen(state_.source.place));
         return success(state_.source.place + " accepts writes as before");
     }
 
@@ -433,10 +524,14 @@ Result<void> serve_migration_request(const machine::Layout& layout) {
     return RequestedMigration(layout, **request, **state).serve();
 }
 
+Ordinal migration_replica(const machine::Layout& layout) {
+    return servers::read_local_server(layout).value_or(servers::LocalServer{}).self.replica;
+}
+
 Result<agent::Seed> migration_seed(const machine::Layout& layout) {
     const auto setup = QUORATE_TRY(machine::read_setup(layout.setup()));
     if (!setup) return refused("is not set up; run quorate up", layout.root());
-    return agent::Seed{{layout.replica(Ordinal{0})},
+    return agent::Seed{{layout.replica(migration_replica(layout))},
                        agent::quota_in_force(agent::extra_arguments_of(setup->choices)),
                        setup->tls};
 }
@@ -448,8 +543,9 @@ Result<void> must_be_empty(const machine::Layout& layout, const ServingMember& m
         return unavailable("etcd did not list its keys; see quorate status", layout.root());
     if (found->empty()) return {};
     return refused(
-        "already contains keys, which the migration would overwrite; use an empty cluster: quorate "
-        "up --dir ANOTHER",
+        std::string(
+            "already contains keys, which the migration would overwrite; use an empty cluster") +
+            (is_server(layout) ? "" : ": quorate up --dir ANOTHER"),
         layout.root());
 }
 

@@ -1,5 +1,6 @@
 // The process that carries out a request of `migrate apply` or `migrate abort` on a machine.
-// `quorate up` starts it as `quorate migrate run` while there is a request, also after a kill.
+// `quorate up` or the server starts it as `quorate migrate run` while there is a request, also
+// after a kill.
 #pragma once
 
 #include "adapters/machine/layout.hpp"
@@ -9,11 +10,13 @@
 namespace quorate::cli {
 
 // Saves the result for the commands that watch, and deletes the request. SIGTERM, SIGINT and a
-// newer request end it after the current task, with the source open. Fails only if the request
-// cannot be read or deleted.
+// newer request end it after the current task, with the source open. On a server a signal leaves
+// the request, since that server stops at each shutdown. Fails only if the request cannot be read
+// or deleted.
 Result<void> serve_migration_request(const machine::Layout& layout);
 
-// Replica 0, which gets the copy.
+// The replica that gets the copy: that of this server, or the first one of `quorate up`.
+Ordinal migration_replica(const machine::Layout& layout);
 Result<agent::Seed> migration_seed(const machine::Layout& layout);
 
 // Refused: the cluster holds keys, which a migration would replace.

@@ -6,6 +6,7 @@
 #include "adapters/migration/client_switch.hpp"
 #include "adapters/status/json_codec.hpp"
 #include "core/explain.hpp"
+#include "core/rules/migration_takeover.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/home.hpp"
 
@@ -21,6 +22,7 @@ struct JsonFields<cli::MigrationReport> {
         field("step", x.step);
         field("go_on", x.go_on);
         field("go_back", x.go_back);
+        field("server", x.server);
     }
 };
 
@@ -47,7 +49,74 @@ std::string seen_by_migration(const migration::MigrationEntry& entry) {
     return text;
 }
 
+// Empty: this server may lack a newer claim.
+std::string old_store_by(const OthersMigration& other) {
+    const migration::MigrationClaim& claim = other.claim;
+    if (!other.is_current) return "";
+    if (claim.phase >= MigrationPhase::switching) return "; clients may have switched";
+    return claim.phase == MigrationPhase::closing || claim.token.empty()
+               ? "; the old store may refuse writes"
+               : "; the old store accepts writes";
+}
+
 }  // namespace
+
+MigrationReport report_of(const machine::Layout& layout, const OthersMigration& other) {
+    const migration::MigrationClaim& claim = other.claim;
+    const std::string keeper = "server " + claim.server;
+    const std::string abort = "quorate migrate abort";
+    const bool is_done = claim.phase == MigrationPhase::done;
+    const bool may_be_in_use = !phase_to_abort_from(claim.phase);
+    MigrationReport report{claim.source, claim.phase, {}, claim.runs, "", "", ""};
+    switch (other.keeper) {
+        case OthersMigration::Keeper::answers:
+            report.step = (is_done      ? "it ran on "
+                           : claim.runs ? "it runs on "
+                                        : "it waits on ") +
+                          keeper + (is_done ? "" : old_store_by(other)) +
+                          "; see quorate migrate status there";
+            report.server = claim.server;
+            if (!is_done) report.go_back = abort + " --dir " + as_word(claim.directory);
+            return report;
+        case OthersMigration::Keeper::is_silent:
+            report.step = (is_done ? "it ran on " : "it is kept on ") + keeper +
+                          ", which does not answer" + (is_done ? "" : old_store_by(other)) +
+                          ". Start that server; only if it is lost for good, make sure that it is "
+                          "off, and run: quorate server remove " +
+                          as_word(claim.server) + in_dir(layout);
+            return report;
+        case OthersMigration::Keeper::is_lost:
+            break;
+    }
+    report.runs = false;
+    report.step = "it ran on " + keeper + ", which was removed or has lost its files";
+    if (is_done) return report;
+    report.step += old_store_by(other);
+    report.go_back = abort + (may_be_in_use ? " --token " + claim.token : "") + in_dir(layout);
+    if (!may_be_in_use) return report;
+    report.step +=
+        ". If the old store refuses writes, this cluster has all its data: switch all clients, and "
+        "continue. If it accepts writes, this cluster is out of date: cancel";
+    report.go_on = "quorate migrate apply --token " + claim.token + in_dir(layout);
+    return report;
+}
+
+tl::unexpected<Failure> kept_elsewhere(const machine::Layout& layout, const OthersMigration& other,
+                                       const std::string& verb) {
+    const MigrationReport report = report_of(layout, other);
+    const std::string subject = "the migration from " + other.claim.source;
+    if (other.keeper == OthersMigration::Keeper::answers)
+        return failure_of(FailureCause::refusal, subject + " is kept on server " +
+                                                     other.claim.server + "; run quorate migrate " +
+                                                     verb + " there");
+    return failure_of(
+        FailureCause::refusal,
+        report.step + (report.go_back.empty() ? "" : "; to cancel: " + report.go_back), subject);
+}
+
+std::string command_to_reopen(const std::string& source) {
+    return "quorate migrate abort " + as_word(source);
+}
 
 migration::MigrationFiles migration_files(const machine::Layout& layout) {
     return migration::MigrationFiles(layout.cluster());
@@ -56,6 +125,10 @@ migration::MigrationFiles migration_files(const machine::Layout& layout) {
 std::optional<MigrationReport> unfinished_migration(const machine::Layout& layout) {
     const migration::MigrationFiles files = migration_files(layout);
     const auto request = files.read_request().value_or(std::nullopt);
+    if (const auto other = others_migration(layout)) {
+        if (other->claim.phase != MigrationPhase::done) return report_of(layout, *other);
+        if (!request) return std::nullopt;
+    }
     const auto state = files.read_state().value_or(std::nullopt);
     if (!state) return std::nullopt;
     const migration::ClientSwitch clients(files.folder());
@@ -78,11 +151,13 @@ std::optional<MigrationReport> unfinished_migration(const machine::Layout& layou
                                         apply;
         if (report.runs) report.go_on.clear();
     } else if (request && !running_up(layout)) {
-        report.step = "the cluster is not running";
-        report.go_on = "quorate up" + in_dir(layout);
+        report.step =
+            is_server(layout) ? "this server is not running" : "the cluster is not running";
+        report.go_on = start_command(layout);
     } else if (request) {
         report.runs = true;
         report.step = last_migration_step(*state, request->id);
+        if (!state->waits_for.empty()) report.step += "; waits: " + state->waits_for;
         if (request->aborts) report.go_back.clear();
         if (clients.is_unfinished() && state->phase == MigrationPhase::switching)
             report.step = clients.is_running()
@@ -96,17 +171,19 @@ std::optional<MigrationReport> unfinished_migration(const machine::Layout& layou
     } else if (!is_under_way(*state)) {
         return std::nullopt;
     } else {
-        report.step += may_be_closed(*state) ? "; the old store may refuse writes"
-                                             : "; the old store accepts writes";
-        if (!state->runs.empty() && state->runs.back().aborts)
+        report.step += may_be_closed(*state) || is_taken_over(*state)
+                           ? "; the old store may refuse writes"
+                           : "; the old store accepts writes";
+        if (is_taken_over(*state) || (!state->runs.empty() && state->runs.back().aborts))
             report.go_on = std::exchange(report.go_back, "");
     }
     return report;
 }
 
 std::string next_steps(const MigrationReport& report) {
-    return (report.go_on.empty() ? "" : "to continue: " + report.go_on + "\n") +
-           (report.go_back.empty() ? "" : "to cancel: " + report.go_back + "\n");
+    const std::string where = report.server.empty() ? ": " : ", on server " + report.server + ": ";
+    return (report.go_on.empty() ? "" : "to continue" + where + report.go_on + "\n") +
+           (report.go_back.empty() ? "" : "to cancel" + where + report.go_back + "\n");
 }
 
 std::string render(const std::optional<MigrationReport>& report) {

@@ -10,6 +10,7 @@
 #include "adapters/machine/layout.hpp"
 #include "adapters/migration/state.hpp"
 #include "tools/cli/failure.hpp"
+#include "tools/quorate/migration/claim.hpp"
 
 namespace quorate::cli {
 
@@ -17,16 +18,24 @@ struct MigrationReport {
     std::string source;
     MigrationPhase phase = MigrationPhase::planned;
     Revision revision;
-    bool runs = false;    // false: it waits for a person
-    std::string step;     // what it does, or why it waits
-    std::string go_on;    // commands as they must be typed; empty: none is needed
-    std::string go_back;  // cancels it
+    bool runs = false;        // false: it waits for a person
+    std::string step;         // what it does, or why it waits
+    std::string go_on;        // commands as they must be typed; empty: none is needed
+    std::string go_back;      // cancels it
+    std::string server = {};  // on which they must be typed; empty: here
 };
 
-// Those of the cluster in this directory of `quorate up`.
+// Those of the cluster in this directory.
 migration::MigrationFiles migration_files(const machine::Layout& layout);
 
-// Of the migration into this directory. nullopt: none runs or waits for a person.
+// Also of one that is done.
+MigrationReport report_of(const machine::Layout& layout, const OthersMigration& other);
+// Refused, with the server on which to type this verb, or with the way on without that server.
+tl::unexpected<Failure> kept_elsewhere(const machine::Layout& layout, const OthersMigration& other,
+                                       const std::string& verb);
+std::string command_to_reopen(const std::string& source);
+
+// Of the migration into this cluster. nullopt: none runs or waits for a person.
 std::optional<MigrationReport> unfinished_migration(const machine::Layout& layout);
 std::string next_steps(const MigrationReport& report);  // a line for each of its commands
 std::string render(const std::optional<MigrationReport>& report);

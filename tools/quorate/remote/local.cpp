@@ -198,7 +198,9 @@ Result<void> LocalRemote::print_status(const OutputFormat& format) {
 
 std::string LocalRemote::command_to_cancel_migration() const {
     const auto migration = unfinished_migration(layout_);
-    return migration ? migration->go_back : "";
+    if (!migration || migration->go_back.empty()) return "";
+    return migration->go_back +
+           (migration->server.empty() ? "" : ", on server " + migration->server);
 }
 
 Result<std::string> LocalRemote::request(Ordinal agent, const std::string& operation) const {

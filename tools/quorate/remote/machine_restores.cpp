@@ -5,11 +5,10 @@
 #include "adapters/config/quota.hpp"
 #include "adapters/machine/desired.hpp"
 #include "adapters/machine/record.hpp"
-#include "adapters/migration/state.hpp"
 #include "adapters/places/machine/backup_setup.hpp"
 #include "adapters/places/machine/generations.hpp"
 #include "tools/quorate/home.hpp"
-#include "tools/quorate/migration/report.hpp"
+#include "tools/quorate/migration/claim.hpp"
 #include "tools/quorate/remote/machine.hpp"
 #include "tools/quorate/remote/restores.hpp"
 
@@ -72,7 +71,7 @@ class MachineRestores final : public Restores {
 
     // The plan stays, so that the command can be repeated however far it came.
     Result<PlannedRestore> kept_plan() const override {
-        if (present(migration_files(layout_).request()))
+        if (migration_runs(layout_))
             return failure_of(
                 FailureCause::refusal,
                 "a migration into this cluster is running; see quorate migrate status" +

@@ -10,6 +10,7 @@
 #include "adapters/migration/open_source.hpp"
 #include "core/base/names.hpp"
 #include "core/explain.hpp"
+#include "core/rules/migration_takeover.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/cli/umask.hpp"
 #include "tools/quorate/give_up.hpp"
@@ -18,7 +19,7 @@
 #include "tools/quorate/migration/report.hpp"
 #include "tools/quorate/print/output.hpp"
 #include "tools/quorate/remote/last_words.hpp"
-#include "tools/quorate/remote/local.hpp"
+#include "tools/quorate/remote/machine.hpp"
 #include "tools/quorate/remote/operation.hpp"
 #include "tools/quorate/verbs/migrate_plan.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
@@ -32,6 +33,7 @@ struct MigrateArguments {
     Duration timeout = "10m";
     std::string token;
     std::string then;
+    Result<migration::SwitchCommand> then_shell;
     migration::MigrationSource source;
 };
 
@@ -48,10 +50,16 @@ class MigrationCommand {
     explicit MigrationCommand(const MigrateArguments& arguments) : arguments_(arguments) {}
 
     Result<void> apply() {
+        if (!arguments_.then_shell) return tl::unexpected(arguments_.then_shell.error());
         QUORATE_TRY(must_own(layout_));
         QUORATE_TRY(must_run(layout_));
+        // After one that is done, the cluster may have been emptied for the next.
+        if (const auto other = others_migration(layout_);
+            other &&
+            (other->claim.phase != MigrationPhase::done || other->claim.token == arguments_.token))
+            return finish_for_lost_keeper(*other);
         const auto state = QUORATE_TRY(as_input(planned()));
-        if (state.token != arguments_.token)
+        if (is_taken_over(state) || state.token != arguments_.token)
             return failure_of(FailureCause::refusal,
                               "the token does not match the latest plan; run quorate migrate plan");
         if (!arguments_.then.empty()) {
@@ -76,16 +84,60 @@ class MigrationCommand {
     Result<void> abort() {
         QUORATE_TRY(must_own(layout_));
         QUORATE_TRY(must_be_home(layout_));
+        if (const auto other = others_migration(layout_)) return abort_for_lost_keeper(*other);
         QUORATE_TRY(as_input(planned()));
         return ask_and_watch(true);
     }
 
   private:
+    // A person says that the clients have switched. The claim is no longer that of any server, so
+    // a keeper that returns leaves the old store closed.
+    Result<void> finish_for_lost_keeper(const OthersMigration& other) {
+        if (other.keeper != OthersMigration::Keeper::is_lost ||
+            phase_to_abort_from(other.claim.phase) || other.claim.token != arguments_.token)
+            return kept_elsewhere(layout_, other, "apply");
+        if (!arguments_.then.empty())
+            return bad_input(
+                "the server that could check the old store is lost; switch the clients yourself, "
+                "and leave this option out",
+                "--then");
+        migration::MigrationClaim done = other.claim;
+        done.server_id = 0;
+        done.phase = MigrationPhase::done;
+        done.runs = false;
+        QUORATE_TRY(from_cluster(replace_claim(layout_, other.claim, done)));
+        std::cout << "the migration is complete" << std::endl;
+        return {};
+    }
+
+    Result<void> abort_for_lost_keeper(const OthersMigration& other) {
+        const migration::MigrationClaim& claim = other.claim;
+        if (other.keeper != OthersMigration::Keeper::is_lost)
+            return kept_elsewhere(layout_, other, "abort");
+        if (const auto from = phase_to_abort_from(claim.phase)) {
+            QUORATE_TRY(from_cluster(take_over_migration(layout_, claim, *from)));
+            return ask_and_watch(true);
+        }
+        if (arguments_.token != claim.token)
+            return failure_of(FailureCause::refusal,
+                              "clients may have switched, and written to the new cluster. To use "
+                              "the old store again without these writes, add --token " +
+                                  claim.token);
+        QUORATE_TRY(from_cluster(replace_claim(layout_, claim, std::nullopt)));
+        std::cout << "the migration is cancelled, and the new cluster keeps its data. Stop its "
+                     "clients; then, if the old store refuses writes, run: "
+                  << command_to_reopen(claim.source) << std::endl;
+        return {};
+    }
+
     Result<migration::MigrationState> planned() const {
         QUORATE_TRY(must_not_be_in_a_pod(layout_, "configure the migration in the Helm values"));
         auto state = QUORATE_TRY(files_.read_state());
         if (state) return std::move(*state);
-        return refused("has no migration plan; run quorate migrate plan", layout_.root());
+        return refused(
+            std::string("has no migration plan; run quorate migrate plan") +
+                (is_server(layout_) ? " here, or go to the server on which you ran it" : ""),
+            layout_.root());
     }
 
     Result<void> ask_and_watch(bool aborts) {
@@ -126,9 +178,9 @@ class MigrationCommand {
                                                      : "another `migrate apply` has taken over");
             if (!is_served)
                 return failure_of(FailureCause::unreachable,
-                                  "the cluster is no longer running; the migration goes on after "
-                                  "quorate up" +
-                                      in_dir(layout_));
+                                  std::string(is_server(layout_) ? "this server" : "the cluster") +
+                                      " is no longer running; the migration goes on after " +
+                                      start_command(layout_));
             if (attendance_ && !has_switched_ && state.phase == MigrationPhase::switching &&
                 clients_.is_offered())
                 switched = take_offer();
@@ -137,7 +189,7 @@ class MigrationCommand {
 
     Result<bool> take_offer() {
         std::cout << "running: " << arguments_.then << std::endl;
-        const auto taken = clients_.take_offer(arguments_.then, use_private_umask());
+        const auto taken = clients_.take_offer(*arguments_.then_shell);
         if (!taken) warn(text_of(taken.error()));
         has_switched_ = !taken || *taken;
         return taken;
@@ -162,17 +214,18 @@ class MigrationCommand {
                     if (std::exchange(printed_rule_, rule) != rule)
                         std::cout << because_of(rule) << std::endl;
             }
+        if (std::exchange(printed_wait_, state.waits_for) != state.waits_for &&
+            !printed_wait_.empty())
+            std::cerr << "waiting: " << printed_wait_ << "; see quorate status" << in_dir(layout_)
+                      << std::endl;
     }
 
     Result<void> print_result(const migration::MigrationResult& result) const {
         if (result.exit == 0) {
             std::cout << result.message << std::endl;
             if (const auto state = migration_files(layout_).read_state().value_or(std::nullopt);
-                state && state->phase == MigrationPhase::done && arguments_.then.empty())
-                std::cout << "what clients need to connect is in " << layout_.client_env().string()
-                          << "\nquorate up does not start at boot by itself; see "
-                             "docs/migration.md#start-at-boot"
-                          << std::endl;
+                state && state->phase == MigrationPhase::done)
+                print_where_clients_connect();
             return {};
         }
         const auto ended = printed_now(cause_of_exit_code(result.exit), result.message);
@@ -181,12 +234,23 @@ class MigrationCommand {
         return ended;
     }
 
+    void print_where_clients_connect() const {
+        const auto status = machine_remote(layout_)->status();
+        if (status) std::cout << "clients connect to " << endpoints_of(*status) << "\n";
+        std::cout << "what they need for that is in " << layout_.client_env().string() << std::endl;
+        if (!is_server(layout_))
+            std::cout << "quorate up does not start at boot; for a control plane, migrate into "
+                         "servers: see docs/migration.md"
+                      << std::endl;
+    }
+
     // Only the control plane is left to start, unless the source has been put back into use.
     Result<void> switch_when_done(const migration::MigrationState& state) {
         if (!attendance_) {
             if (!clients_.is_unfinished() || clients_.is_running())
                 return failure_of(FailureCause::refusal, "this migration is already complete");
             QUORATE_TRY(clients_.finish_by_hand());
+            share_switch(state);
             std::cout << "the migration is complete" << std::endl;
             return {};
         }
@@ -197,10 +261,16 @@ class MigrationCommand {
                                   "date; migrate into an empty cluster");
         QUORATE_TRY(clients_.offer());
         const auto taken = take_offer();
+        share_switch(state);
         if (!taken) return fail_with_source_closed();
         if (!*taken)
             return failure_of(FailureCause::other, "--then could not be started; try again");
         return {};
+    }
+
+    void share_switch(const migration::MigrationState& state) const {
+        if (const auto shared = share_result(layout_, state); !shared)
+            warn("the other servers have not learned of the switch: " + text_of(shared.error()));
     }
 
     const MigrateArguments& arguments_;
@@ -208,6 +278,7 @@ class MigrationCommand {
     const migration::MigrationFiles files_{layout_.cluster()};
     const migration::ClientSwitch clients_{files_.folder()};
     std::optional<machine::FileLock> attendance_;  // only with --then
+    std::string printed_wait_;
     bool has_switched_ = false;
     std::size_t printed_entries_ = 0;
     RuleId printed_rule_{};
@@ -216,6 +287,16 @@ class MigrationCommand {
 Result<void> status(const MigrateArguments& arguments) {
     const machine::Layout layout = home_at(arguments.dir);
     const migration::MigrationFiles files(local_remote(layout.root())->migration_folder());
+    if (const auto other = others_migration(layout); other && !present(files.request())) {
+        const MigrationReport report = report_of(layout, *other);
+        if (arguments.output == "json")
+            std::cout << json_lines(json_of(std::optional(report))) << std::endl;
+        else if (report.phase == MigrationPhase::done)
+            std::cout << report.source << ": done; " << report.step << std::endl;
+        else
+            std::cout << render(report) << std::flush;
+        return {};
+    }
     const auto state = QUORATE_TRY(files.read_state());
     if (!state) {
         std::cout << "no migration was planned in " << layout.root().string()
@@ -246,8 +327,23 @@ Result<void> status(const MigrateArguments& arguments) {
     return {};
 }
 
+Result<void> explain_migration(const MigrateArguments& arguments) {
+    const machine::Layout layout = home_at(arguments.dir);
+    if (const auto other = others_migration(layout))
+        return kept_elsewhere(layout, *other, "explain");
+    const migration::MigrationFiles files(local_remote(arguments.dir)->migration_folder());
+    return replay_migration(files, false);
+}
+
 // An old store whose new cluster is gone.
-Result<void> reopen(const migration::MigrationSource& place) {
+Result<void> reopen(const MigrateArguments& arguments) {
+    const migration::MigrationSource& place = arguments.source;
+    // Its keeper would not notice, and might switch the clients all the same.
+    const machine::Layout layout = home_at(arguments.dir);
+    if (const auto other = others_migration(layout);
+        other && other->is_current && other->claim.runs &&
+        other->keeper == OthersMigration::Keeper::answers)
+        return kept_elsewhere(layout, *other, "abort");
     std::error_code error;
     const Scratch scratch(scratch_path(std::filesystem::temp_directory_path(error), "migration"));
     auto source = QUORATE_TRY(as_input(open_source(place, scratch.path())));
@@ -272,7 +368,13 @@ void add_migrate(const Verb& program) {
 
     const Verb applied = add("apply", "has the cluster carry out the plan, and watches it");
     applied.add_option("--token", arguments->token, "token printed by plan").required();
-    applied.add_option("--then", arguments->then,
+    // Options are read while the command is still root. The service's user may restart no unit.
+    const std::function<void(const std::string&)> take_then =
+        [arguments](const std::string& command) {
+            arguments->then = command;
+            arguments->then_shell = migration::SwitchCommand::prepare(command, use_private_umask());
+        };
+    applied.add_option("--then", take_then,
                        "command that starts the control plane with the new etcd; the old store is "
                        "closed only while a `migrate apply` waits to run it");
     add_give_up(applied, arguments->source.give_up);
@@ -285,8 +387,7 @@ void add_migrate(const Verb& program) {
     shown.runs([arguments] { return status(*arguments); });
 
     add("explain", "prints each decision of the migration, with its rule").runs([arguments] {
-        const migration::MigrationFiles files(local_remote(arguments->dir)->migration_folder());
-        return replay_migration(files, false);
+        return explain_migration(*arguments);
     });
 
     const Verb aborted =
@@ -297,11 +398,11 @@ void add_migrate(const Verb& program) {
     aborted.add_option("--timeout", arguments->timeout, "how long to wait for each step")
         .show_default();
     aborted.runs([arguments] {
-        if (!arguments->source.place.empty()) return reopen(arguments->source);
+        if (!arguments->source.place.empty()) return reopen(*arguments);
         return MigrationCommand(*arguments).abort();
     });
 
-    add("run", "carries out what apply or abort has asked for; used by quorate up")
+    add("run", "carries out what apply or abort has asked for; used by up and server")
         .runs([arguments] { return serve_migration_request(home_at(arguments->dir)); });
 
     add_migrate_back(verb);

@@ -26,6 +26,7 @@
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/agents.hpp"
 #include "tools/quorate/remote/machine.hpp"
+#include "tools/quorate/server/service.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -57,8 +58,9 @@ struct Trial {
 struct Capacity {
     std::uint32_t replicas = 1;
     std::optional<std::uint64_t> quota;  // nullopt: no limit
-    std::uint64_t disk_needed = 0;       // on the disk of replica 0
+    std::uint64_t disk_needed = 0;       // on the disk that gets the copy
     std::uint64_t disk_free = 0;
+    std::string endpoints;
 };
 
 // With the losses that come of putting the copy into the new cluster.
@@ -102,7 +104,8 @@ std::uint64_t disk_needed(std::uint64_t size, std::uint32_t replicas) {
 }
 
 // Fails with the next step when the source does not fit.
-Result<Capacity> check_capacity(const machine::Layout& layout, const Trial& trial) {
+Result<Capacity> check_capacity(const MachineRemote& cluster, const Trial& trial) {
+    const machine::Layout& layout = cluster.layout();
     const auto setup = QUORATE_TRY(machine::read_setup(layout.setup()));
     const auto desired = QUORATE_TRY(machine::read_desired(layout.desired()));
     if (!setup || !desired) return refused("is not set up; run quorate up", layout.root());
@@ -117,20 +120,22 @@ Result<Capacity> check_capacity(const machine::Layout& layout, const Trial& tria
                            "MiB" + in_dir(layout),
                        trial.source);
     Capacity capacity;
-    capacity.replicas = desired->replicas;
+    capacity.replicas = desired->size();
     if (quota != std::numeric_limits<std::uint64_t>::max()) capacity.quota = quota;
-    for (std::uint32_t one = 0; one < capacity.replicas; ++one) {
-        const fs::path volume = layout.replica(Ordinal{one});
-        std::uint32_t sharing = 0;
-        for (std::uint32_t other = 0; other < capacity.replicas; ++other)
-            if (on_one_mount(volume, layout.replica(Ordinal{other}))) ++sharing;
-        const std::uint64_t needed = disk_needed(size, sharing);
+    std::vector<fs::path> volumes;
+    for (const Ordinal replica : desired->ordinals())
+        if (cluster.is_here(replica)) volumes.push_back(layout.replica(replica));
+    const fs::path seed = layout.replica(migration_replica(layout));
+    for (const fs::path& volume : volumes) {
+        const auto sharing = std::ranges::count_if(
+            volumes, [&](const fs::path& other) { return on_one_mount(volume, other); });
+        const std::uint64_t needed = disk_needed(size, static_cast<std::uint32_t>(sharing));
         QUORATE_TRY(check_room(volume, needed));
-        if (one == 0) capacity.disk_needed = needed;
+        if (volume == seed) capacity.disk_needed = needed;
     }
     std::error_code error;
-    capacity.disk_free = fs::space(layout.replica(Ordinal{0}), error).available;
-    if (error) return failed("check free disk space", error.value(), layout.replica(Ordinal{0}));
+    capacity.disk_free = fs::space(seed, error).available;
+    if (error) return failed("check free disk space", error.value(), seed);
     return capacity;
 }
 
@@ -168,6 +173,7 @@ void print_plan(const Trial& trial, const Capacity& capacity, const std::string&
         {"clients", trial.clients.empty() ? "none known; only SQL databases list theirs"
                                           : render_names(trial.clients)},
         {"API servers", render_names(trial.names.api_servers)},
+        {"new address", capacity.endpoints},
         {"quota", capacity.quota ? render_size(*capacity.quota) : "no limit"},
         {"disk", render_size(capacity.disk_needed) + " needed, " + render_size(capacity.disk_free) +
                      " free"},
@@ -218,6 +224,7 @@ Json plan_as_json(const Trial& trial, const Capacity& capacity, const std::strin
             {"colliding", trial.names.alike},
             {"clients", trial.clients},
             {"api_servers", trial.names.api_servers},
+            {"endpoints", capacity.endpoints},
             {"writes_a_second", trial.writes_a_second},
             {"quota_bytes", capacity.quota ? Json(*capacity.quota) : Json()},
             {"disk_needed_bytes", capacity.disk_needed},
@@ -247,12 +254,25 @@ Result<std::unique_ptr<migration::Source>> open_other_store(const migration::Mig
     return source;
 }
 
+// This command runs outside the sandbox of the service, and the migration inside.
+Result<void> check_service_reaches(const machine::Layout& layout,
+                                   const migration::MigrationSource& source) {
+    if (!is_installed(layout)) return {};
+    const auto real = [](const fs::path& path) {
+        std::error_code error;
+        const fs::path found = fs::weakly_canonical(path, error);
+        return error ? path : found;
+    };
+    const migration::SourceFiles files = files_of(source);
+    for (const fs::path& path : files.credentials)
+        QUORATE_TRY(check_service_can_use(real(path)));
+    return files.store.empty() ? Result<void>()
+                               : check_service_can_write(layout, real(files.store));
+}
+
 Result<void> plan_migration(const PlanArguments& arguments) {
     const machine::Layout layout = home_at(arguments.dir);
     QUORATE_TRY(must_not_be_in_a_pod(layout, "configure the migration in the Helm values"));
-    QUORATE_TRY(must_not_be_a_server(layout,
-                                     "a cluster of servers gets data when it is founded: see "
-                                     "--datastore-endpoint and --from in quorate server --help"));
     QUORATE_TRY(must_own(layout));
     QUORATE_TRY(must_run(layout));
     const migration::MigrationFiles files = migration_files(layout);
@@ -262,14 +282,20 @@ Result<void> plan_migration(const PlanArguments& arguments) {
                           "a migration into this cluster is running; see quorate migrate "
                           "status" +
                               in_dir(layout));
-    const ClusterStatus status = cluster_status(layout);
-    const auto member = QUORATE_TRY(
-        with_cause(FailureCause::refusal, MachineRemote(layout).member(MemberChoice::any)));
+    if (const auto other = others_migration(layout);
+        other && other->claim.phase != MigrationPhase::done)
+        return kept_elsewhere(layout, *other, "status");
+    const auto cluster = machine_remote(layout);
+    const ClusterStatus status = QUORATE_TRY(cluster->status());
+    const auto member =
+        QUORATE_TRY(with_cause(FailureCause::refusal, cluster->member(MemberChoice::any)));
     QUORATE_TRY(with_cause(FailureCause::refusal, must_be_empty(layout, member)));
 
     migration::MigrationState state;
     state.source = with_absolute_paths(arguments.source);
     state.token = token_of(state.source, status);
+    QUORATE_TRY(as_input(check_service_reaches(layout, state.source)));
+    QUORATE_TRY(as_input(check_password_is_readable(state.source)));
     const Scratch scratch(scratch_path(layout.root(), "migration"));
     auto source =
         QUORATE_TRY(as_input(open_other_store(state.source, scratch.path(), layout, member)));
@@ -284,9 +310,11 @@ Result<void> plan_migration(const PlanArguments& arguments) {
         return failure_of(FailureCause::refusal,
                           trial.source + ": has the key " + migration::unused_revision_key +
                               ", which is reserved for migrations; rename or delete that key");
-    const auto capacity =
-        QUORATE_TRY(with_cause(FailureCause::refusal, check_capacity(layout, trial)));
+    auto capacity = QUORATE_TRY(with_cause(FailureCause::refusal, check_capacity(*cluster, trial)));
+    capacity.endpoints = endpoints_of(status);
 
+    // An earlier attempt has left the cluster empty.
+    if (present(files.claim())) QUORATE_TRY(share_result(layout, state));
     QUORATE_TRY(files.write_state(state));
     if (arguments.output == "json")
         std::cout << json_lines(plan_as_json(trial, capacity, state.token)) << std::endl;
@@ -297,6 +325,14 @@ Result<void> plan_migration(const PlanArguments& arguments) {
 }
 
 }  // namespace
+
+std::string endpoints_of(const ClusterStatus& status) {
+    std::string list;
+    for (const MemberReport& member : status.members)
+        if (!member.client_url.empty() && desired_of(status).includes(member.ordinal))
+            list += (list.empty() ? "" : ",") + member.client_url;
+    return list;
+}
 
 Option add_source(const Verb& verb, migration::MigrationSource& source) {
     verb.add_option(
