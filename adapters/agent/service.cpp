@@ -21,6 +21,7 @@
 #include "adapters/status/status.hpp"
 #include "adapters/status/status_json.hpp"
 #include "core/facts/evidence.hpp"
+#include "core/rules/intent.hpp"
 #include "core/rules/quorum.hpp"
 #include "core/rules/recovery_plan.hpp"
 
@@ -29,6 +30,22 @@ namespace {
 
 // Enough for a live view and for `explain --last`; older ones are read from the journal.
 constexpr std::size_t recent_max = 400;
+
+// Probes are of this life of the agent. Reports outlast it, but an idle cluster sends none.
+std::optional<Span> no_contact_for(const State& state, const RecoveryPlan& plan) {
+    const Facts& facts = state.facts;
+    if (plan.survivors.front().ordinal != facts.settings.self) return std::nullopt;
+    Instant contact;
+    for (const Ordinal replica : plan.silent) {
+        if (const PeerFact* peer = facts.peers.find(replica)) contact = std::max(contact, peer->at);
+        const ProbeFact* probe = facts.probes.find(replica);
+        if (probe == nullptr) continue;
+        if (probe->status.answers) return std::nullopt;
+        if (probe->healthy_since != Instant{}) contact = std::max(contact, probe->quiet_since);
+    }
+    if (contact == Instant{}) return std::nullopt;
+    return std::max<Instant>(clock::wall(), state.now) - contact;
+}
 
 // The reason why this agent cannot rebuild a cluster; empty: it can.
 std::string blocked_by(const AgentConfig& config) {
@@ -108,14 +125,15 @@ struct Service::Shared {
     Result<std::string> plan() {
         const std::lock_guard guard(mutex);
         if (auto may = may_recover(); !may) return tl::unexpected(may.error());
-        const auto made = state.facts.record ? plan_recovery(*state.facts.record) : std::nullopt;
+        const auto made = recovery_plan(state);
         if (!made)
             return failure_of(
                 FailureCause::no_survivor,
                 "no replica has reported a usable volume; bring one back or restore a "
                 "snapshot",
                 "recover");
-        return json_of(RecoveryOffer{*made, blocked_by(config)}).dump();
+        return json_of(RecoveryOffer{*made, blocked_by(config), no_contact_for(state, *made)})
+            .dump();
     }
 
     Result<void> approved(const std::string& token) {
@@ -123,8 +141,7 @@ struct Service::Shared {
         {
             const std::lock_guard guard(mutex);
             if (auto may = may_recover(); !may) return may;
-            const auto made =
-                state.facts.record ? plan_recovery(*state.facts.record) : std::nullopt;
+            const auto made = recovery_plan(state);
             if (!made || made->token != token)
                 return refused(
                     spell(prompt, {"the token does not match the current plan; review it",

@@ -11,6 +11,7 @@
 #include "adapters/json/reader.hpp"
 #include "adapters/machine/file_lock.hpp"
 #include "adapters/seed/private_etcd.hpp"
+#include "core/rules/revision_jump.hpp"
 
 namespace quorate::agent {
 namespace {
@@ -60,6 +61,13 @@ Result<StagedSource> take_source(const PreparationJob& job, const RestorePaths& 
     return read_staged_source(paths.source);
 }
 
+// Each epoch between the first and the new one began with a jump, none larger than today's. When no
+// member answers and the snapshot is older than they are, only the epoch shows them.
+Revision earlier_jumps(Epoch new_epoch, std::int64_t jump) {
+    return Revision{std::max<std::int64_t>(static_cast<std::int64_t>(new_epoch.value) - 2, 0) *
+                    jump};
+}
+
 Result<void> make_restored_data(const PreparationJob& job, const RestorePaths& paths,
                                 const StagedSource& source) {
     const PrepareData& command = job.command;
@@ -75,13 +83,16 @@ Result<void> make_restored_data(const PreparationJob& job, const RestorePaths& p
                                 command.peer_url,
                                 command.token,
                                 auth};
-    if (!source.facts.keeps_revisions)
+    if (!source.facts.keeps_revisions) {
+        const std::int64_t jump = revision_jump(clock::wall());
+        const Revision served =
+            std::max({command.served, source.facts.served, earlier_jumps(command.epoch, jump)});
         return restore_compacted(
             tool, member,
-            {source.snapshot, std::max(command.served, source.facts.served), revision_jump(),
-             source.changes,
+            {source.snapshot, served, jump, source.changes,
              backup::ancestry_record(command.lineage, command.epoch, source.facts.ancestry)},
             restore_tool_deadline);
+    }
     // That file is changed in place, and the next attempt after a crash needs the source.
     const fs::path copy = paths.scratch / "snapshot.db";
     if (std::error_code error; !fs::copy_file(source.snapshot, copy, error))
@@ -206,13 +217,6 @@ Result<void> delete_abandoned_restores(const disk::Volume& volume, OperationId r
                 QUORATE_TRY(remove_tree(all / name));
         }
     return {};
-}
-
-std::int64_t revision_jump() {
-    constexpr Instant year_2026{1'767'225'600'000'000};
-    constexpr std::int64_t writes_a_second = 100;
-    const std::int64_t seconds_since = (clock::wall() - year_2026).us / 1'000'000;
-    return 1'000'000 + std::max<std::int64_t>(seconds_since, 0) * writes_a_second;
 }
 
 }  // namespace quorate::agent

@@ -49,8 +49,4 @@ Result<void> discard_prepared_data(const disk::Volume& volume, OperationId id,
 // operation that runs.
 Result<void> delete_abandoned_restores(const disk::Volume& volume, OperationId running, Span age);
 
-// A restore begins so far after all revisions that clients may have seen. It grows with the time,
-// so that a snapshot that is restored again does not begin where the last time did.
-std::int64_t revision_jump();
-
 }  // namespace quorate::agent

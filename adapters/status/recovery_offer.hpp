@@ -1,6 +1,7 @@
 // The plan of a forced rebuild, as an agent offers it and `recover plan` shows it.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -24,6 +25,9 @@ struct SetAsideOfReplica {
 struct RecoveryOffer {
     RecoveryPlan plan;
     std::string blocked_by = {};  // why the agent cannot rebuild a cluster; empty: it can
+    // For so long at most the best survivor has had no contact with the silent replicas.
+    // Only its own agent can know that.
+    std::optional<Span> no_contact_for = {};
     // The command adds these from the status of the cluster.
     std::vector<UnusableVolume> unusable = {};
     std::vector<SetAsideOfReplica> set_aside = {};

@@ -373,6 +373,7 @@ struct JsonFields<RecoveryOffer> {
         field("revision_raised_by", x.plan.bump);
         field("token", x.plan.token);
         field("blocked_by", x.blocked_by);
+        field("no_contact_for_us", x.no_contact_for);
         field("unusable", x.unusable);
         field("set_aside", x.set_aside);
     }

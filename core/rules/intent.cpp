@@ -10,6 +10,7 @@
 #include "core/rules/identity.hpp"
 #include "core/rules/quorum.hpp"
 #include "core/rules/record_edits.hpp"
+#include "core/rules/revision_jump.hpp"
 #include "core/rules/space.hpp"
 
 namespace quorate {
@@ -351,7 +352,11 @@ bool quorum_is_lost(const State& state) {
 
 std::optional<RecoveryPlan> recovery_plan(const State& state) {
     if (!state.facts.record) return std::nullopt;
-    return plan_recovery(*state.facts.record);
+    auto plan = plan_recovery(*state.facts.record);
+    // Also when every member has reported: the record or a volume may have gone back unnoticed.
+    if (plan && plan->bump != LogIndex{})
+        plan->bump.value += static_cast<std::uint64_t>(revision_jump(state.now));
+    return plan;
 }
 
 }  // namespace quorate

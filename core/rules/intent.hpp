@@ -57,7 +57,7 @@ bool keeps_its_vote(const State& state, const MemberState& member);
 // No member has served for longer than the limit, and the cluster was formed or can no longer form.
 bool quorum_is_lost(const State& state);
 
-// The plan for a rebuild; nullopt: no record, or no survivor in it.
+// The plan for a rebuild that is ordered now; nullopt: no record, or no survivor in it.
 std::optional<RecoveryPlan> recovery_plan(const State& state);
 
 }  // namespace quorate

@@ -8,11 +8,6 @@
 namespace quorate {
 namespace {
 
-// The lost members have given their clients revisions up to their log indexes at most. The margin
-// covers what was committed after a survivor's agent last probed them (probe_period, 1 s): 20,000
-// writes (S8).
-constexpr LogIndex bump_margin{20'000};
-
 // A founder's etcd starts only after the record has confirmed the stamp of its volume (S5).
 bool never_ran(const ClusterRecord& record, const ReplicaEntry& entry) {
     return record.stage == RecordStage::forming && entry.member_id.value == 0 &&
@@ -70,7 +65,8 @@ std::optional<RecoveryPlan> plan_recovery(const ClusterRecord& record) {
             plan.may_lose = true;
     const LogIndex ahead{highest > best.position.index ? highest.value - best.position.index.value
                                                        : 0};
-    plan.bump = LogIndex{ahead.value + bump_margin.value};
+    // An entry raises the revision by one at most, so this leads past all that the record knows of.
+    plan.bump = LogIndex{ahead.value + 1};
     // A quorum of the founders never ran, so no client has ever seen a revision.
     if (record.stage == RecordStage::forming && !plan.may_lose &&
         plan.survivors.size() < quorum(record.founders.size()))

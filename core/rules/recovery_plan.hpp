@@ -23,7 +23,7 @@ struct RecoveryPlan {
     std::vector<Ordinal> silent;      // members whose agents have not written how far they reach
     std::vector<Ordinal> gone;        // members whose volumes are lost
     bool may_lose = true;  // false: the record shows that the best survivor holds everything
-    LogIndex bump;         // how far revisions are raised
+    LogIndex bump;         // how far revisions are raised; recovery_plan() adds revision_jump()
     std::string token;     // a hash of all above but the bump, of the lineage and of the epoch
     bool operator==(const RecoveryPlan&) const = default;
 };

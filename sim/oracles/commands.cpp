@@ -175,6 +175,12 @@ void Oracles::approved(const ClusterRecord& record, Ordinal survivor, LogPositio
     approved_.push_back({record.epoch, survivor, position});
 }
 
+// A life has some hundred writes, and a real cluster as many in a second.
+Revision Oracles::as_clients_count(const EtcdData& data, std::int64_t writes) const {
+    return Revision{static_cast<std::int64_t>(data.revision_base) +
+                    writes * world_.config.revisions_per_write + 1};
+}
+
 // S8: no revision is handed out twice.
 void Oracles::rebuilding(std::uint8_t o, const RebuildEtcd& how) {
     const Volume& volume = world_.volumes[o];
@@ -194,7 +200,7 @@ void Oracles::rebuilding(std::uint8_t o, const RebuildEtcd& how) {
         std::count_if(volume.data->log.begin(), volume.data->log.end(),
                       [](const LogEntry& entry) { return entry.kind == EntryKind::write; });
     const std::int64_t first =
-        static_cast<std::int64_t>(volume.data->revision_base + how.bump.value) + writes + 1;
+        as_clients_count(*volume.data, writes).value + static_cast<std::int64_t>(how.bump.value);
     // A restore raises the revisions, and only the record says so to a replica that missed it.
     const bool missed_a_restore =
         restored_unaware_ != ClusterId{} && founded_as(volume.data->cluster) != restored_unaware_;

@@ -303,7 +303,8 @@ void Oracles::check_content(std::uint8_t leader) {
 
 void Oracles::acknowledged(std::uint8_t via, std::uint64_t write) {
     ++findings_.counts.acknowledged;
-    highest_ = std::max(highest_, world_.cluster.revision(via));
+    const auto writes = std::ssize(world_.cluster.process(via).hashes);
+    highest_ = std::max(highest_, as_clients_count(*world_.cluster.data(via), writes));
     // With the record of a restore lost, the former members go on until the restored one is back.
     // What they take meanwhile is set aside with the rest of their data.
     const ClusterId cluster = world_.cluster.data(via)->cluster;

@@ -146,6 +146,7 @@ class Oracles : private PartOfWorld {
     bool holds_a_term_led_twice(std::uint8_t o) const;
     void writing(std::uint8_t agent, const WriteRecord& write);
     void rebuilding(std::uint8_t o, const RebuildEtcd& how);
+    Revision as_clients_count(const EtcdData& data, std::int64_t writes) const;
     void check_evidence_of_loss(std::uint8_t agent, const View& target);
     void check_succession(std::uint8_t leader, MemberId target);
     bool some_member_served_just_now() const;

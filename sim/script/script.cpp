@@ -6,6 +6,8 @@
 //   seed N · version A.B.C · policy quick|default · volumes retain|delete · grace 60s · backup on
 //   compaction off                      the agents compact only after an alarm
 //   idle-after 20s                      from then on no client writes
+//   revisions-per-write N               a write stands for so many when S8 is checked
+//   year 2027                           by the agents' clocks; otherwise 1970
 //   begin restore                       the cluster begins with a restore instead of being founded
 //   place servers                       no host keeps the record (sim/world/servers.hpp)
 //   begin adoption                      on servers: etcd runs without agents (sim/world/owner.hpp)
@@ -126,6 +128,10 @@ class Runner {
             compacts_ = value != "off";
         } else if (what == "idle-after" && parse_span(value)) {
             config_.idle_after = parse_span(value);
+        } else if (what == "revisions-per-write" && number(value)) {
+            config_.revisions_per_write = static_cast<std::int64_t>(*number(value));
+        } else if (what == "year" && number(value)) {
+            wall_ahead_ = hours(8'766) * (static_cast<std::int64_t>(*number(value)) - 1970);
         } else if (what == "begin" && value == "restore") {
             config_.begins_with_data = true;
         } else if (what == "begin" && value == "adoption") {
@@ -144,11 +150,17 @@ class Runner {
             config_.policy.compacts = compacts_;
             if (quick_) config_.snapshot_count = quick_snapshot_count;
             world_ = std::make_unique<World>(config_);
+            set_clocks();
             begin_ = world_->kernel.now;
         } else {
             return "not a setting";
         }
         return {};
+    }
+
+    void set_clocks() {
+        for (const auto& agent : world_->agents)
+            agent->set_wall(wall_ahead_);
     }
 
     std::optional<std::uint8_t> replica(const Words& words, std::size_t at) const {
@@ -192,6 +204,7 @@ class Runner {
             world_->owner.kill_command(*replica(words, 1));
         } else if (verb == "settle") {
             world_->end_faults();
+            set_clocks();  // that has reset them
             return steady_within(minutes(10));
         } else if (verb == "partition") {
             return partition(words);
@@ -473,6 +486,7 @@ class Runner {
     Config config_;
     bool quick_ = true;
     bool compacts_ = true;
+    Span wall_ahead_;
     std::unique_ptr<World> world_;
     Instant begin_;
 };

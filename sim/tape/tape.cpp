@@ -7,6 +7,7 @@
 
 #include "core/base/mix.hpp"
 #include "core/rules/etcd_versions.hpp"
+#include "core/rules/revision_jump.hpp"
 #include "sim/tape/golden.hpp"
 
 namespace quorate::sim {
@@ -355,6 +356,9 @@ Config config_of(const Tape& tape) {
     config.backs_up = tape.backs_up;
     config.policy.compacts = tape.compacts;
     config.idle_after = tape.idle_after;
+    // As many as the jump of a rebuild covers, if its survivor misses every write of this life.
+    const std::int64_t writes_most = 2 * (tape.faults_end + minutes(1)).us / seconds(1).us;
+    config.revisions_per_write = std::max<std::int64_t>(revision_jump(Instant{}) / writes_most, 1);
     return config;
 }
 

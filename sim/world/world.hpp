@@ -46,10 +46,13 @@ struct Config {
     Span pod_grace = seconds(60);
     std::uint64_t quota_mib = 100;   // of each member's database, from its next start on
     std::optional<Span> idle_after;  // since the beginning; from then on no client writes
-    bool backs_up = false;           // the agents know a store for backups
-    bool begins_with_data = false;   // the cluster begins with a restore
-    bool adopts = false;             // etcd runs without Quorate at first
-    bool owner_removes = false;      // in pods: its manager removes a member when the pod ends
+    // The revisions that a write stands for when S8 is checked. The clocks of a life begin in 1970,
+    // where a rebuild jumps by a million: that covers 40 minutes of such writes.
+    std::int64_t revisions_per_write = 200;
+    bool backs_up = false;          // the agents know a store for backups
+    bool begins_with_data = false;  // the cluster begins with a restore
+    bool adopts = false;            // etcd runs without Quorate at first
+    bool owner_removes = false;     // in pods: its manager removes a member when the pod ends
     OwnerHabit owner_habit = OwnerHabit::waits;
     Onlooker* onlooker = nullptr;  // must outlive the world
     std::vector<Released>* released_into = nullptr;

@@ -8,8 +8,10 @@
 #include "adapters/base/files.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/process/etcd_binary.hpp"
+#include "adapters/revisions/content.hpp"
 #include "adapters/revisions/snapshot_writer.hpp"
 #include "adapters/seed/consent.hpp"
+#include "core/rules/revision_jump.hpp"
 #include "tests/support/etcd.hpp"
 #include "tests/support/process.hpp"
 #include "tests/support/temp_dir.hpp"
@@ -71,6 +73,16 @@ TEST_F(RestoredData, IsInstalledAfterACrashThatLeftTheVolumeWithoutData) {
     ASSERT_TRUE(disk::set_aside(volume, {"replaced-by-restore", clock::wall()}));
     ASSERT_TRUE(install());
     EXPECT_EQ(disk::examine(volume)->identity->epoch, Epoch{2});
+}
+
+TEST_F(RestoredData, BeginsAboveEarlierRestoresAndRebuildsThatOnlyTheEpochShows) {
+    const std::int64_t reached_in_epoch_3 = 2 * revision_jump(clock::wall()) + 500'000;
+    identity.epoch = job.command.epoch = Epoch{4};
+    ASSERT_TRUE(upload(id));
+    ASSERT_TRUE(prepare());
+    ASSERT_TRUE(install());
+    const auto content = revisions::read_content(volume.root / "etcd/member/snap/db");
+    EXPECT_GT(content.value().revision.value, reached_in_epoch_3);
 }
 
 TEST_F(RestoredData, ThatWasDiscardedReplacesNothing) {

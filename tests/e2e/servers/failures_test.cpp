@@ -2,6 +2,7 @@
 #include <signal.h>
 
 #include <fstream>
+#include <thread>
 
 #include "adapters/process/pid_file.hpp"
 #include "tests/e2e/servers/machines.hpp"
@@ -27,8 +28,8 @@ struct FailingServers : Servers {
     }
     fs::path copy_of(char name) { return dir() / ("copy-of-" + at(name).name()); }
 
-    // Server a goes on alone.
-    void rebuild_without_b_and_c() {
+    // Server a goes on alone. Returns the plan.
+    nlohmann::json rebuild_without_b_and_c() {
         await("a to give up b and c", [&] {
             return at('a').quorate({"server", "give-up", "b", "c"}).status == 0;
         });
@@ -39,6 +40,7 @@ struct FailingServers : Servers {
             return plan.status == 0;
         });
         at('a').must({"recover", "apply", "--token", nlohmann::json::parse(plan.out)["token"]});
+        return nlohmann::json::parse(plan.out);
     }
 };
 using LongFailingServers = FailingServers;
@@ -129,6 +131,37 @@ TEST_F(FailingServers, AreRebuiltFromOneAndTakeTheLostOnesBack) {
     await_steady("abc");
     write_to("bc");
     expect_no_write_lost();
+}
+
+TEST_F(LongFailingServers, GiveOutNoRevisionTwiceAfterARebuildFromOneThatWasOff) {
+    form(3);
+    write_to("bc");
+    power_off("a");
+    const auto client_of = [&](char name) { return at(name).client(dir() / "pki"); };
+    const auto lost = client_of('b');
+    await("a leader", [&] { return lost->status(seconds(5)).serves; });
+    {
+        std::vector<std::jthread> writers;
+        for (int i = 0; i < 44; ++i)
+            writers.emplace_back([&] {
+                for (int put = 0; put < 500; ++put)
+                    static_cast<void>(lost->put("busy", "", seconds(30)));
+            });
+    }
+    writer().stop();
+    const Revision seen = lost->status(seconds(30)).revision;
+    ASSERT_GT(seen.value, 21'000);
+    power_off("bc");
+    start("a");
+
+    const nlohmann::json plan = rebuild_without_b_and_c();
+    EXPECT_TRUE(plan["no_contact_for_us"].is_number()) << plan;
+    const auto rebuilt = client_of('a');
+    await("a to serve", [&] { return rebuilt->status(seconds(5)).serves; });
+    EXPECT_GT(rebuilt->status(seconds(30)).revision.value, seen.value);
+    const auto resumed = rebuilt->changes(Revision{seen.value + 1}, seconds(5));
+    ASSERT_TRUE(std::holds_alternative<Refused>(resumed)) << "the watch gets no error";
+    EXPECT_EQ(std::get<Refused>(resumed).refusal, Refusal::compacted);
 }
 
 TEST_F(LongFailingServers, StaySplitFromLostOnesThatStillServe) {

@@ -7,7 +7,8 @@
 
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/clock/clock.hpp"
-#include "adapters/seed/restored_data.hpp"
+#include "adapters/seed/staged_source.hpp"
+#include "core/rules/revision_jump.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/print/restore_changes.hpp"
 #include "tools/quorate/remote/agents.hpp"
@@ -26,7 +27,7 @@ std::string in_seconds(Span span) { return std::to_string((span.us + 999'999) / 
 std::int64_t first_revision(const RestorePreview& preview) {
     const Revision last =
         std::max({preview.plan.served, preview.plan.highest_related, preview.content.revision});
-    return (last.value + agent::revision_jump()) / 1'000'000 * 1'000'000;
+    return (last.value + revision_jump(clock::wall())) / 1'000'000 * 1'000'000;
 }
 
 std::string signature_in_words(const BackupOwner& owner, const Source& source) {

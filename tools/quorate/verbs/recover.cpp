@@ -12,6 +12,7 @@
 #include "tools/quorate/remote/agents.hpp"
 #include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/remote/target.hpp"
+#include "tools/quorate/remote/words.hpp"
 #include "tools/quorate/salvage.hpp"
 #include "tools/quorate/salvage_plan.hpp"
 
@@ -83,6 +84,16 @@ void add_other_volumes(agent::RecoveryOffer& offer, const ClusterStatus& status)
     }
 }
 
+std::optional<Span> no_contact_for(const std::vector<Reply<std::string>>& replies,
+                                   const RecoveryPlan& plan) {
+    for (const auto& reply : replies) {
+        const auto offer = agent::offer_in(reply.answer.value_or(""));
+        if (offer && offer->plan.token == plan.token && offer->no_contact_for)
+            return offer->no_contact_for;
+    }
+    return std::nullopt;
+}
+
 std::string named_or_none(const std::vector<Ordinal>& replicas) {
     return replicas.empty() ? "none" : named(replicas);
 }
@@ -102,11 +113,15 @@ std::string render_offer(const agent::RecoveryOffer& offer, const MemberReports&
         text += "left out: " + named({replica}) + ": " + why + "\n";
     }
     text += "no report from: " + named_or_none(silent) + "\n";
+    if (offer.no_contact_for && !silent.empty())
+        text += "the best survivor has had no contact with them for up to " +
+                kubectl::age_text(*offer.no_contact_for) + "\n";
     text += "acknowledged writes: ";
     text += plan.may_lose
                 ? "may be lost if they exist only on lost or unreachable replicas\n"
                 : "none will be lost; the most up-to-date surviving replica has all of them\n";
-    text += "revision is raised by: " + std::to_string(plan.bump.value) + "\n";
+    text += "revision is raised by: " + std::to_string(plan.bump.value) +
+            "; watches end, and their clients list again\n";
     text += render_set_aside(members) + "\n";
     if (!offer.blocked_by.empty())
         return text + "The plan cannot be applied yet: " + offer.blocked_by + "\n";
@@ -148,6 +163,7 @@ Result<void> plan(const RecoverArguments& arguments) {
                                   member.name + " is serving, so quorum is not lost; see " +
                                       target->command("status"));
         add_other_volumes(*offer, status);
+        offer->no_contact_for = no_contact_for(replies, offer->plan);
         if (printed(arguments.format, json_of(*offer))) return {};
         if (offer->plan.may_lose) std::cout << render_other_sources(*offer, status.backup, *target);
         std::cout << render_offer(*offer, status.members, target->command("recover apply"))

@@ -290,6 +290,14 @@ TEST(Rebuild, IsOrderedFromTheBestSurvivor) {
     EXPECT_EQ(Ordinal{0}, write.record.rebuild.value().survivor);
 }
 
+TEST(Rebuild, RaisesTheRevisionByAMillionAndAHundredForEachSecondSince2026) {
+    State state = without_quorum();
+    a_rebuild_is_approved(state);
+    state.now = Instant{} + seconds(1'767'225'600) + hours(24);
+    const auto write = command_of<WriteRecord>(turn_cluster(state));
+    EXPECT_GT(write.record.rebuild.value().bump, LogIndex{1'000'000 + 8'640'000});
+}
+
 // A rebuild is approved. A member whose log reaches `index` answers, but does not serve.
 State approved_beside(MemberId id, LogIndex index) {
     State state = without_quorum();

@@ -105,11 +105,10 @@ TEST(RecoveryPlan, ASurvivorShortOfItsOwnMarkMayHaveLost) {
 
 TEST(RecoveryPlan, TheRevisionIsRaisedBeyondTheHighestMark) {
     ClusterRecord record = two_of_three(at(3, 900), at(3, 800));
-    const LogIndex margin = plan_recovery(record)->bump;
     entry(record, 2).high_water = at(3, 1000);
-    EXPECT_EQ(margin.value + 100, plan_recovery(record)->bump.value);
+    EXPECT_EQ(LogIndex{101}, plan_recovery(record)->bump);
     entry(record, 2).high_water = at(3, 700);
-    EXPECT_EQ(margin, plan_recovery(record)->bump) << "never less than the margin";
+    EXPECT_EQ(LogIndex{1}, plan_recovery(record)->bump) << "0 would mean that none was served";
 }
 
 TEST(RecoveryPlan, TheRevisionIsRaisedBeyondWhatASurvivorSawOfTheLost) {
