@@ -77,6 +77,19 @@ bool own_turn_is_over(const State& state) {
            entry->ready_for == facts.record->operation->id &&
            entry->generation == generation_in_use(facts.settings);
 }
+// The holder's agent may hang between its decision and the signal to etcd, and send that whenever
+// it goes on. So a member that still serves keeps the turn until its agent has reported, later
+// than a stop would have taken (S23). A member that fails one probe may be in an election.
+bool holder_may_still_stop(const State& state, Ordinal holder) {
+    const Facts& facts = state.facts;
+    const Policy& policy = facts.settings.policy;
+    const ProbeFact* probe = facts.probes.find(holder);
+    if (holder == facts.settings.self || probe == nullptr) return false;
+    const PeerFact* agent = facts.peers.find(holder);
+    const Instant since = std::max(facts.operations.turn_seen_at, facts.slept_at);
+    if (agent != nullptr && agent->at >= since + policy.stop_grace) return false;
+    return probe->status.serves || state.now < probe->quiet_since + policy.stability_window;
+}
 // While a rollout is open, the silence of the holder reverts it first (T05).
 bool turn_is_abandoned(const State& state) {
     const Facts& facts = state.facts;
@@ -87,7 +100,7 @@ bool turn_is_abandoned(const State& state) {
     if (!facts.desired->includes(holder)) return true;
     const bool reverts = running_rollout(facts) != nullptr &&
                          stage_is(facts, OperationStage::open) && !serves(facts, holder);
-    return !reverts && turn_has_expired(state);
+    return !reverts && turn_has_expired(state) && !holder_may_still_stop(state, holder);
 }
 
 // The other rules of a stop know how to leave a cluster that shrinks or is paused.

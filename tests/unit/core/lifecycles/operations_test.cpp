@@ -566,9 +566,20 @@ TEST(Turn, IsUsedOrGivenBackByItsHolder) {
     EXPECT_EQ("Y03 WriteRecord -> idle", moved(turn_restart(with_turn(test::state(2), 2))));
 }
 TEST(Turn, IsFreedWhenItsHolderStaysAway) {
-    EXPECT_EQ("none", answer(turn_restart(with_turn(test::state(), 1))));
-    EXPECT_EQ("Y04", answer(turn_restart(with_turn(test::state(), 1, minutes(3)))));
-    EXPECT_EQ("Y11", answer(turn_restart(with_turn(terminating(0), 1, minutes(3)))));
+    const auto away = [](State state, Span span) {
+        return with_turn(without(std::move(state), 1, span), 1, span);
+    };
+    EXPECT_EQ("none", answer(turn_restart(away(test::state(), seconds(10)))));
+    EXPECT_EQ("Y04", answer(turn_restart(away(test::state(), minutes(3)))));
+    EXPECT_EQ("Y11", answer(turn_restart(away(terminating(0), minutes(3)))));
+}
+TEST(Turn, StaysWithAHolderThatServesUntilItsAgentReports) {
+    State state = with_turn(test::state(), 1, minutes(3));
+    state.facts.peers[Ordinal{1}].at = state.facts.operations.turn_seen_at + seconds(1);
+    EXPECT_EQ("none", answer(turn_restart(state)));
+    EXPECT_EQ("none", answer(turn_restart(without(state, 1)))) << "it may be in an election";
+    state.facts.peers[Ordinal{1}].at = now;
+    EXPECT_EQ("Y04", answer(turn_restart(state)));
 }
 TEST(Turn, KeepsThePlannerFromCountingOnItsHolder) {
     EXPECT_EQ(MemberHealth::quiet, plan_view(with_turn(test::state(), 1))->members[1].health);
