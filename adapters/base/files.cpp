@@ -11,6 +11,7 @@
 #include <tuple>
 
 #include "adapters/base/file_writer.hpp"
+#include "adapters/base/opened_files.hpp"
 
 namespace quorate {
 namespace fs = std::filesystem;
@@ -58,6 +59,15 @@ fs::path disk_of(const fs::path& path) {
     return found;
 }
 
+Result<std::optional<std::string>> bytes_kept_open(const fs::path& path, std::uint64_t size_max) {
+    std::string bytes;
+    QUORATE_TRY(read_kept_open(path, [&](std::string_view part) -> Result<void> {
+        if (bytes.append(part).size() <= size_max) return {};
+        return refused("larger than the size limit", path.string());
+    }));
+    return std::optional(std::move(bytes));
+}
+
 }  // namespace
 
 tl::unexpected<Failure> failed(std::string_view doing, int error, const fs::path& path) {
@@ -86,7 +96,8 @@ void FileDescriptor::reset() {
 Result<std::optional<std::string>> read_file(const fs::path& path, std::uint64_t size_max) {
     const FileDescriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY));
     if (file.get() < 0 && errno == ENOENT) return std::optional<std::string>();
-    if (file.get() < 0) return failed("open", errno, path);
+    if (const int error = errno; file.get() < 0)
+        return is_kept_open(path) ? bytes_kept_open(path, size_max) : failed("open", error, path);
     struct stat facts {};
     if (::fstat(file.get(), &facts) != 0) return failed("stat", errno, path);
     if (!S_ISREG(facts.st_mode)) return refused("not a regular file", path.string());

@@ -15,6 +15,7 @@
 #include <utility>
 
 #include "adapters/base/files.hpp"
+#include "adapters/base/opened_files.hpp"
 #include "adapters/base/spawn.hpp"
 
 namespace quorate::store {
@@ -159,9 +160,8 @@ Result<std::unique_ptr<ProgramFilter>> ProgramFilter::start(
 
 Result<std::unique_ptr<ProgramFilter>> ProgramFilter::start_decryption(
     const std::filesystem::path& private_key, Sink to) {
-    // Under sudo on a server, this process may read a file that age may not. access(2) answers for
-    // age, which then gets a copy in memory.
-    if (::access(private_key.c_str(), R_OK) == 0 || errno != EACCES)
+    // age could not open such a file, and gets a copy in memory.
+    if (!is_kept_open(private_key))
         return start({"age", "--decrypt", "--identity", private_key}, std::move(to));
     const std::string key = QUORATE_TRY(read_file(private_key)).value_or("");
     const FileDescriptor copy(::memfd_create("identity", MFD_CLOEXEC));

@@ -9,6 +9,7 @@
 #include <system_error>
 
 #include "adapters/base/files.hpp"
+#include "adapters/base/wording.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/json/field.hpp"
 #include "adapters/json/text.hpp"
@@ -85,16 +86,26 @@ Result<gid_t> id_of_group(const std::string& name) {
     return entry.gr_gid;
 }
 
-// New files get the group of the directory.
-Result<void> share_with(gid_t group, const fs::path& directory) {
-    if (::chown(directory.c_str(), ::geteuid(), group) != 0) {
-        if (errno != EPERM) return failed("change the group", errno, directory);
-        return refused("its owner is not in that group; first give it the group with sudo chgrp",
-                       directory);
-    }
-    if (::chmod(directory.c_str(), 02750) != 0)
+// New files get the group of the directory. For an owner that is not in the group, chmod(2) drops
+// the setgid bit, so root must have prepared it.
+Result<void> share_with(gid_t group, const std::string& name, const fs::path& directory) {
+    constexpr mode_t shared = 02750;
+    const auto is_shared = [&] {
+        struct stat found {};
+        return ::stat(directory.c_str(), &found) == 0 && found.st_gid == group &&
+               (found.st_mode & 07777) == shared;
+    };
+    if (is_shared()) return {};
+    if (::chown(directory.c_str(), ::geteuid(), group) != 0 && errno != EPERM)
+        return failed("change the group", errno, directory);
+    if (struct stat found{}; ::stat(directory.c_str(), &found) == 0 && found.st_gid == group &&
+                             ::chmod(directory.c_str(), shared) != 0)
         return failed("change the permissions", errno, directory);
-    return {};
+    if (is_shared()) return {};
+    return refused("its owner is not in that group; first run sudo install -d -o " +
+                       std::to_string(::geteuid()) + " -g " + as_word(name) + " -m 2750 " +
+                       as_word(directory),
+                   directory);
 }
 
 }  // namespace
@@ -135,7 +146,7 @@ Result<void> add_client(const fs::path& pki, const NamedClient& client, const st
     QUORATE_TRY(check_is_free(client, known));
     const gid_t readers = group.empty() ? 0 : QUORATE_TRY(id_of_group(group));
     if (!present(client.directory)) QUORATE_TRY(make_directory(client.directory));
-    if (!group.empty()) QUORATE_TRY(share_with(readers, client.directory));
+    if (!group.empty()) QUORATE_TRY(share_with(readers, group, client.directory));
     QUORATE_TRY(note_client(pki, client));
     return renew_client(client, ca, group.empty() ? Reissue::when_needed : Reissue::now,
                         clock::wall());

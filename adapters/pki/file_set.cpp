@@ -73,10 +73,18 @@ Result<std::string> make_set(const fs::path& dir, const std::string& name,
     if (is_for_group) QUORATE_TRY(open_as(dir, dir / pairs));
     std::string made = (dir / pairs / (name + ".XXXXXX")).string();
     if (::mkdtemp(made.data()) == nullptr) return failed("create a directory", errno, made);
+    // Only `dir` passes its group on: chmod(2) by an owner that is not in the group ends that.
+    const fs::path filled = is_for_group ? dir / (".next-" + name) : fs::path(made);
+    if (is_for_group) {
+        QUORATE_TRY(remove_tree(filled));
+        QUORATE_TRY(make_directory(filled));
+    }
     for (const Part& part : parts)
-        QUORATE_TRY(write_part(fs::path(made) / part.name, part));
-    // Only now: for an owner that is not in the group, this ends the inheritance of the group.
-    if (is_for_group) QUORATE_TRY(open_as(dir, made));
+        QUORATE_TRY(write_part(filled / part.name, part));
+    if (is_for_group) {
+        QUORATE_TRY(open_as(dir, filled));
+        QUORATE_TRY(move_durably(filled, made));
+    }
     return fs::path(made).filename().string();
 }
 

@@ -104,7 +104,8 @@ Result<EtcdBinary> find_etcd(const std::string& named) {
     std::error_code error;
     fs::path path;
     // A word such as "latest" or "3.6.4" is meant as a release, too.
-    const bool is_word = !named.empty() && named.find('/') == named.npos && !present(named);
+    const bool is_word =
+        !named.empty() && named.find('/') == named.npos && !fs::exists(named, error);
     if (is_word || minor_text(parse_version(named)) == named) {
         std::string others;
         for (const EtcdBinary& etcd : bundled_etcds()) {

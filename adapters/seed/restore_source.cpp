@@ -9,6 +9,7 @@
 #include "adapters/backup/snapshot.hpp"
 #include "adapters/backup/spool.hpp"
 #include "adapters/base/files.hpp"
+#include "adapters/base/opened_files.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/base/url.hpp"
 #include "adapters/base/utc_stamp.hpp"
@@ -33,7 +34,7 @@ std::optional<fs::path> file_of(const RestoreSource& source) {
     fs::path path =
         source.place.starts_with(prefix) ? source.place.substr(prefix.size()) : source.place;
     std::error_code error;
-    if (!fs::is_regular_file(path, error)) return std::nullopt;
+    if (!fs::is_regular_file(path, error) && !is_kept_open(path)) return std::nullopt;
     return path;
 }
 

@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <sched.h>
 #include <sys/mount.h>
+#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -39,12 +40,13 @@ bool write_to_proc(const char* path, const std::string& text) {
     return ::write(file.get(), text.data(), text.size()) >= 0;
 }
 
-// Without root that needs a user namespace too, in which the process keeps its ids.
+// Without root that needs a user namespace too, in which the process keeps its ids. Its files
+// in /proc are root's after a change of user, until it is "dumpable" again.
 bool enter_mount_namespace() {
     if (::unshare(CLONE_NEWNS) == 0) return true;
     const std::string user = std::to_string(::geteuid());
     const std::string group = std::to_string(::getegid());
-    return ::unshare(CLONE_NEWUSER | CLONE_NEWNS) == 0 &&
+    return ::unshare(CLONE_NEWUSER | CLONE_NEWNS) == 0 && ::prctl(PR_SET_DUMPABLE, 1) == 0 &&
            write_to_proc("/proc/self/setgroups", "deny") &&
            write_to_proc("/proc/self/uid_map", user + " " + user + " 1") &&
            write_to_proc("/proc/self/gid_map", group + " " + group + " 1");

@@ -353,6 +353,9 @@ class InstalledServers(WithMachines):
     def test_root_gets_the_report_in_its_own_directory(self):
         self.b.must("cd /root; sudo quorate report; test -s incident.html")
 
+    def test_the_manual_runs_etcdctl_as_the_user_of_the_service(self):
+        self.c.must(commands_in("docs/servers/run.md", "## Install")[-1].split("$ ")[1])
+
     def test_the_manual_rebuilds_the_cluster_from_one_server(self):
         self.b.cut_power()
         self.c.cut_power()
@@ -384,7 +387,8 @@ class InstalledServers(WithMachines):
         self.b.must(join)
         self.c.must(join)
         self.await_voters("abc")
-        self.assertEqual(self.c.must(". /var/lib/quorate/client.env; etcdctl get greeting"), "greeting\nhello\n")
+        self.assertEqual(self.c.must("sudo -u quorate sh -c '. /var/lib/quorate/client.env; etcdctl get greeting'"),
+                         "greeting\nhello\n")
 
     def test_a_repeated_install_restarts_the_agent_only_for_another_option(self):
         agent = self.b.pid_of("agent")

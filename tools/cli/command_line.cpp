@@ -144,11 +144,42 @@ Result<int> status_of(const Result<void>& done) {
     return 0;
 }
 
+// CLI11's groups of options, which the help does not use.
+constexpr const char* instead_of_dir_group = "instead of --dir";
+constexpr const char* output_group = "output";
+
+bool may_name_path(const OptionSyntax& option) {
+    constexpr std::string_view kinds[] = {"DIR", "FILE", "PATH", "SOURCE", "STORE"};
+    return option.name == "--signed-by" ||
+           std::ranges::count(kinds, option.is_argument() ? option.name : option.value) > 0;
+}
+
+Invocation invocation_of(const CLI::App& verb) {
+    Invocation invocation{path_of(verb), std::nullopt};
+    for (const CLI::Option* option : verb.get_options()) {
+        const std::vector<std::string>& given = option->results();
+        const std::string value = given.empty() ? option->get_default_str() : given.back();
+        if (option->get_name() == "--dir")
+            invocation.dir = value;
+        else if (option->get_group() == output_group)
+            invocation.output = value;
+        else if (option->get_group() == instead_of_dir_group)
+            std::ranges::copy(given, std::back_inserter(invocation.instead_of_dir));
+        else if (!given.empty() && may_name_path(syntax_of(*option)))
+            std::ranges::copy(given, std::back_inserter(invocation.paths));
+    }
+    return invocation;
+}
+
 class Program {
   public:
-    Program(const std::string& name, const Guide& guide)
+    Program(const std::string& name, const Guide& guide, const BeforeVerb& before)
         : guide_(guide), app_(guide.purpose, name) {
         app_.set_version_flag("--version", name + " " + release());
+        // CLI11 calls this before the callback of any verb.
+        app_.parse_complete_callback([this, before] {
+            if (before && status_) status_ = status_of(before(invocation_of(asked_verb())));
+        });
     }
 
     Result<int> run(const std::function<void(const Verb&)>& add_verbs, int argc, char** argv) {
@@ -346,6 +377,16 @@ Option Option::needs(const std::string& other) const {
     return *this;
 }
 
+Option Option::instead_of_dir() const {
+    option_->group(instead_of_dir_group);
+    return *this;
+}
+
+Option Option::names_output() const {
+    option_->group(output_group);
+    return *this;
+}
+
 Verb Verb::add_verb(const std::string& name, const std::string& help) const {
     app_->require_subcommand(1);
     return {*app_->add_subcommand(name, help), *status_};
@@ -424,10 +465,11 @@ void Verb::passes_on(const std::function<Result<void>(std::vector<std::string>)>
 }
 
 int run_program(const std::string& name, const Guide& guide,
-                const std::function<void(const Verb& program)>& add_verbs, int argc, char** argv) {
+                const std::function<void(const Verb& program)>& add_verbs, int argc, char** argv,
+                const BeforeVerb& before) {
     print_only_text(std::cout);
     print_only_text(std::cerr);
-    const int code = conclude(Program(name, guide).run(add_verbs, argc, argv));
+    const int code = conclude(Program(name, guide, before).run(add_verbs, argc, argv));
     // A script on a full disk must not take a part of the result for all of it.
     if (!std::cout.flush() && (code == 0 || code == exit_code_of(FailureCause::findings)))
         return conclude(Result<void>(failure_of(FailureCause::other, "cannot write to stdout")));

@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -35,6 +36,10 @@ class Option {
     // The other options are given by name and must have been added before this one.
     Option excludes(const std::vector<std::string>& others) const;
     Option needs(const std::string& other) const;
+    // If it is given, the verb reads what it names, and nothing in --dir.
+    Option instead_of_dir() const;
+    // The one file that the verb writes.
+    Option names_output() const;
 
   private:
     CLI::Option* option_;
@@ -74,9 +79,20 @@ class Verb {
     Result<int>* status_;  // of the program
 };
 
-// Runs the verb that the arguments name, or prints help or an error. Returns the exit code of the
-// program.
+// What a command line names.
+struct Invocation {
+    std::string verb;                // such as "restore plan"
+    std::optional<std::string> dir;  // nullopt: the verb has no --dir; empty: it shows no default
+    std::vector<std::string> instead_of_dir = {};
+    std::optional<std::string> output = {};
+    std::vector<std::string> paths = {};  // other values that may be a file, a directory or a store
+};
+using BeforeVerb = std::function<Result<void>(const Invocation&)>;
+
+// Runs the verb that the arguments name, unless `before` fails, or prints help or an error. Returns
+// the exit code of the program.
 int run_program(const std::string& name, const Guide& guide,
-                const std::function<void(const Verb& program)>& add_verbs, int argc, char** argv);
+                const std::function<void(const Verb& program)>& add_verbs, int argc, char** argv,
+                const BeforeVerb& before = {});
 
 }  // namespace quorate::cli

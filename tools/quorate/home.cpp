@@ -1,13 +1,8 @@
 #include "tools/quorate/home.hpp"
 
-#include <grp.h>
-#include <linux/capability.h>
-#include <sys/prctl.h>
+#include <sys/fsuid.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <unistd.h>
-
-#include <array>
 
 #include <cerrno>
 #include <cstdlib>
@@ -39,22 +34,24 @@ std::optional<uid_t> other_owner_of(const std::filesystem::path& path) {
     return found.st_uid;
 }
 
-// Root keeps two of its rights: to read the files that a person names, and to keep the setgid bit
-// of a client's directory, whose group the owner is not in.
-Result<void> become_owner_of(const std::filesystem::path& folder) {
-    struct stat found {};
-    if (::stat(folder.c_str(), &found) != 0 || found.st_uid == 0) return {};
-    constexpr std::uint32_t kept = 1U << CAP_DAC_READ_SEARCH | 1U << CAP_FSETID;
-    __user_cap_header_struct header{_LINUX_CAPABILITY_VERSION_3, 0};
-    std::array<__user_cap_data_struct, 2> rights{};
-    ::syscall(SYS_capget, &header, rights.data());
-    const std::uint32_t left = rights[0].permitted & kept;
-    rights = {{{left, left, 0}, {}}};
-    if (::prctl(PR_SET_KEEPCAPS, 1) != 0 || ::setgroups(0, nullptr) != 0 ||
-        ::setgid(found.st_gid) != 0 || ::setuid(found.st_uid) != 0 ||
-        ::syscall(SYS_capset, &header, rights.data()) != 0)
-        return failure_of(FailureCause::input, failed("act as its owner", errno, folder).value());
-    return {};
+// This is asked before the command has chosen its user.
+bool is_anothers_and_stopped(const std::filesystem::path& dir) {
+    const auto owner = other_owner_of(dir);
+    if (!owner || ::geteuid() != 0) return false;
+    ::setfsuid(*owner);
+    const bool runs = running_up(machine::Layout(dir)).has_value();
+    ::setfsuid(0);
+    return !runs;
+}
+
+std::string find_default_dir() {
+    if (const char* named = std::getenv("QUORATE_DIR"); named != nullptr && *named != '\0')
+        return named;
+    if (is_pod(machine::Layout(kube::pod_run_dir))) return kube::pod_run_dir;
+    const std::string installed = installed_dir();
+    if (installed.empty()) return working_dir;
+    // With sudo in a home that has the remains of `quorate up`, the server is meant.
+    return present(working_dir) && !is_anothers_and_stopped(working_dir) ? working_dir : installed;
 }
 
 // etcd outlives its agent and `up` when those are killed. Empty: none has.
@@ -94,19 +91,11 @@ std::filesystem::path installed_dir() {
 }
 
 std::string default_dir() {
-    if (const char* named = std::getenv("QUORATE_DIR"); named != nullptr && *named != '\0')
-        return named;
-    if (is_pod(machine::Layout(kube::pod_run_dir))) return kube::pod_run_dir;
-    const std::string installed = installed_dir();
-    if (installed.empty()) return working_dir;
-    // With sudo in a home that has the remains of `quorate up`, the server is meant.
-    const bool is_anothers_and_stopped =
-        other_owner_of(working_dir) && ::geteuid() == 0 && !running_up(home_at(working_dir));
-    return present(working_dir) && !is_anothers_and_stopped ? working_dir : installed;
+    static const std::string dir = find_default_dir();
+    return dir;
 }
 
 Result<void> must_own(const machine::Layout& layout) {
-    if (::geteuid() == 0 && is_server(layout)) QUORATE_TRY(become_owner_of(layout.cluster()));
     if (is_installed(layout) && other_owner_of(layout.root()) && ::geteuid() != 0)
         return bad_input("belongs to the service; run this command with sudo", layout.root());
     const std::string take_over =

@@ -16,13 +16,16 @@ using machine::home_at;
 using machine::is_held;
 
 inline constexpr const char* working_dir = "quorate-data";
+// Belongs to root, as the link in it does.
+inline constexpr const char* system_config_dir = "/etc/quorate";
 // `quorate server install` makes this link to the directory of the server.
 inline constexpr const char* installed_dir_link = "/etc/quorate/data";
 // Where that link points. Empty: no server is installed.
 std::filesystem::path installed_dir();
 
 // In a pod, the directory of its agent. Otherwise working_dir, unless a server is installed and
-// that is missing, or is for root the stopped cluster of another user.
+// that is missing, or is for root the stopped cluster of another user. It stays the same when the
+// command becomes another user.
 std::string default_dir();
 
 // Refused when there is no cluster in the directory.
@@ -32,8 +35,7 @@ Result<void> must_have_joined(const machine::Layout& layout);
 // ... and unavailable when no `up` runs there.
 Result<pid_t> must_run(const machine::Layout& layout);
 // For verbs that write to the directory. Its files are private, so what one user writes, root
-// included, locks any other user out. Also refused when that has already happened. In the directory
-// of a server, root becomes its owner instead, and can still read every file.
+// included, locks any other user out. Also refused when that has already happened.
 Result<void> must_own(const machine::Layout& layout);
 // Refused in a pod, where Kubernetes does this: `instead` names the command for it.
 Result<void> must_not_be_in_a_pod(const machine::Layout& layout, const std::string& instead);

@@ -15,6 +15,7 @@
 #include "tools/quorate/print/progress_bar.hpp"
 #include "tools/quorate/remote/local.hpp"
 #include "tools/quorate/restore/prepare.hpp"
+#include "tools/quorate/user/directory_owner.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
 namespace {
@@ -78,5 +79,6 @@ int main(int argc, char** argv) {
     }
     if (kubectl::is_plugin(argv[0]))
         return run_program("kubectl quorate", guide_to_plugin(), kubectl::add_verbs, argc, argv);
-    return run_program("quorate", guide_to_quorate(), add_verbs, argc, argv);
+    return run_program("quorate", guide_to_quorate(), add_verbs, argc, argv,
+                       become_directory_owner);
 }

@@ -11,8 +11,8 @@
 
 namespace quorate::servers {
 
-// The --config-dir of a server that systemd runs.
-inline constexpr const char* service_config_dir = "/etc/quorate";
+// The --config-dir of a server that systemd runs. It belongs to the user of the service.
+inline constexpr const char* service_config_dir = "/etc/quorate/service";
 
 // For messages of a machine that remembers a cluster, and so founds no other.
 inline constexpr const char* all_disks_lost_step =

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "adapters/base/file_writer.hpp"
+#include "adapters/base/opened_files.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/base/sha256.hpp"
 #include "adapters/disk/bbolt.hpp"
@@ -429,6 +430,11 @@ bool begins_with(const fs::path& path, std::string_view magic) {
 }
 
 Result<void> read_to_its_end(const fs::path& backup, Reader& reader) {
+    if (is_kept_open(backup)) {
+        QUORATE_TRY(
+            read_kept_open(backup, [&](std::string_view bytes) { return reader.write(bytes); }));
+        return reader.finish();
+    }
     std::ifstream file(backup, std::ios::binary);
     std::vector<char> buffer(1 << 20);
     while (file) {
@@ -490,6 +496,11 @@ Result<void> find_snapshot(const fs::path& backup, Search& search) {
     File file(search, {backup});
     QUORATE_TRY(read_to_its_end(backup, file));
     if (!search.found) return damaged("contains no etcd snapshot");
+    if (is_kept_open(backup) &&
+        (search.kine == unwrapped(backup) || search.bare_db == unwrapped(backup)))
+        return damaged(
+            "is a database whose last writes may be in files beside it, and the owner of the "
+            "cluster's directory cannot read those; pack them all with tar, and name that file");
     if (search.kine == unwrapped(backup) && !log.empty()) {
         File beside(search, {log});
         QUORATE_TRY(read_to_its_end(log, beside));

@@ -249,23 +249,24 @@ TEST_F(UpAgain, ReplacesTheArgumentsOfEtcdWithAllThatItIsGiven) {
 TEST_F(UpAgain, AsAnotherUserIsRefusedLikeEveryVerbThatWrites) {
     up_and_down({});
     if (run({"chown", "-R", "4711", dir}).status != 0) GTEST_SKIP() << "needs root";
+    fs::copy_file(quorate_binary(), root / "quorate");
+    for (const fs::path& path : {root.path(), root / "quorate"})
+        ::chmod(path.c_str(), 0755);
+    ASSERT_EQ(run({"chmod", "-R", "a+rX", dir}).status, 0);
     for (std::vector<std::string> words : {std::vector<std::string>{"up", "--detach"},
                                            {"scale", "1"},
                                            {"upgrade", "--etcd", "etcd"},
                                            {"set", "quota=4GiB"},
                                            {"certificates", "rotate"},
                                            {"migrate", "abort"}}) {
+        words.insert(words.begin(), {"setpriv", "--reuid=4712", root / "quorate"});
         words.insert(words.end(), {"--dir", dir});
-        refused(quorate(words), usage, {"sudo -u '#4711'", "chown -R 0 " + dir.string()});
+        refused(run(words), usage, {"sudo -u '#4711'", "chown -R 4712 " + dir.string()});
     }
-    EXPECT_EQ(quorate({"certificates", "list", "--dir", dir}).status, 0);
-    EXPECT_EQ(run({"find", dir, "-user", "0"}).out, "");
 
     // The owner finds a file of root.
     ASSERT_EQ(::chown(machine::Layout(dir).desired().c_str(), 0, 0), 0);
-    fs::copy_file(quorate_binary(), root / "quorate");
-    for (const fs::path& path : {root.path(), root / "quorate"})
-        ::chmod(path.c_str(), 0755);
+    ASSERT_EQ(::chmod(machine::Layout(dir).desired().c_str(), 0600), 0);
     refused(run({"setpriv", "--reuid=4711", root / "quorate", "up", "--detach", "--dir", dir}),
             usage, {"desired.json", "sudo chown -R 4711 " + dir.string()});
 }

@@ -15,6 +15,8 @@ foreach name : ['help', 'old_backups']
   test(name, find_program(name + '_test.py'), args: [meson.project_source_root(), quorate], suite: 'contract')
 endforeach
 
+test('sudo', find_program('sudo_test.py'), args: [meson.project_source_root(), quorate], suite: 'contract', timeout: 600)
+
 migrating_replica = executable('migrating_replica', 'migrating_replica.cpp',
   include_directories: root, link_with: [cli_lib, adapters_machine_place, adapters_pod_place], dependencies: [optimized, json, threads])
 migrate_in_pod = executable('migrate_in_pod', 'migrate_in_pod_test.cpp', '../../e2e/support/writer.cpp', '../../e2e/support/ports.cpp',

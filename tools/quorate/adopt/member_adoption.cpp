@@ -1,5 +1,7 @@
 #include "tools/quorate/adopt/member_adoption.hpp"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <csignal>
 #include <iostream>
@@ -34,7 +36,20 @@ constexpr Span etcd_deadline = seconds(5);
 constexpr std::uint32_t failed_starts_max = 3;
 
 std::filesystem::path kept_password() {
-    return std::filesystem::path(service_config_dir) / "etcd-password";
+    return std::filesystem::path(system_config_dir) / "etcd-password";
+}
+
+// In a directory of root, so that a person can write a new one as root and follow no link.
+Result<void> keep_password(const std::string& password, SystemUser user) {
+    const AsRoot root;
+    QUORATE_TRY(replace_file(kept_password(), password + "\n"));
+    if (::chown(kept_password().c_str(), user.user, user.group) == 0) return {};
+    return failed("change the owner", errno, kept_password());
+}
+
+Result<void> forget_password() {
+    const AsRoot root;
+    return remove_tree(kept_password());
 }
 
 // What the members say of themselves now.
@@ -73,6 +88,7 @@ class MemberAdoption {
         // Before its first start the server has noted nothing. Without the owner's files no member
         // can be asked, and then this one cannot serve either.
         if (auto process = unit_.process()) {
+            if (::geteuid() == 0) QUORATE_TRY(act_as_service(layout_, process->user));
             process->start.access = request_.access;
             if (auto etcd = agent::OwnersEtcd::of(process->start)) etcd_ = std::move(*etcd);
         }
@@ -101,7 +117,7 @@ class MemberAdoption {
                 "--join-token");
         held_ = QUORATE_TRY(servers::hold_ports_of_agents(options_));
         facts_.needs_snapshot = !plan.has_agents;
-        return {};
+        return give_data_directory(layout_, plan.user);
     }
 
     tl::unexpected<Failure> needs_join_token() const {
@@ -406,7 +422,7 @@ class MemberAdoption {
                 "is down; adopt it again, or run quorate adopt undo on their machines too");
         if (present(layout_.root())) QUORATE_TRY(servers::set_stopped_server_aside(layout_));
         QUORATE_TRY(servers::unmark(layout_));
-        QUORATE_TRY(remove_tree(kept_password()));
+        QUORATE_TRY(forget_password());
         return forget_service();
     }
 
@@ -501,13 +517,13 @@ std::vector<std::string> run_words(const EtcdUnit& unit, const machine::Layout& 
 }
 
 Result<void> put_agent_into(const EtcdUnit& unit, const machine::Layout& layout,
-                            const agent::OwnersEtcd& etcd, ServiceUser user) {
+                            const agent::OwnersEtcd& etcd, SystemUser user) {
     agent::OwnersAccess access = etcd.start().access;
+    QUORATE_TRY(give_to_service(layout, user));
     if (const auto& login = etcd.keys().login) {
-        QUORATE_TRY(replace_file(kept_password(), login->password + "\n"));
+        QUORATE_TRY(keep_password(login->password, user));
         access.password_file = kept_password();
     }
-    QUORATE_TRY(give_to_service(layout, user));
     std::vector<std::string> words = run_words(unit, layout);
     std::ranges::move(access_words(access), std::back_inserter(words));
     return unit.start_quorate_with(words);
@@ -515,7 +531,10 @@ Result<void> put_agent_into(const EtcdUnit& unit, const machine::Layout& layout,
 
 Result<void> hand_over_member(const EtcdUnit& unit, const machine::Layout& layout,
                               AdoptionRequest request) {
-    return MemberAdoption(unit, layout, std::move(request)).run();
+    const bool had_directory = present(layout.root());
+    const Result<void> done = MemberAdoption(unit, layout, std::move(request)).run();
+    if (!done && !had_directory) remove_data_directory(layout);
+    return done;
 }
 
 }  // namespace quorate::cli

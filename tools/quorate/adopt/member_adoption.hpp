@@ -27,7 +27,7 @@ std::vector<std::string> run_words(const EtcdUnit& unit, const machine::Layout& 
 
 // Keeps the password, and writes the drop-in. The unit runs the agent from its next start on.
 Result<void> put_agent_into(const EtcdUnit& unit, const machine::Layout& layout,
-                            const agent::OwnersEtcd& etcd, ServiceUser user);
+                            const agent::OwnersEtcd& etcd, SystemUser user);
 
 // Prints its steps.
 Result<void> hand_over_member(const EtcdUnit& unit, const machine::Layout& layout,

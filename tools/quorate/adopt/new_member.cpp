@@ -24,15 +24,15 @@ machine::Layout description_directory() {
     return machine::Layout(std::filesystem::path(service_config_dir) / "unit");
 }
 
-// The unit's user has written the description, so root runs no program that it names.
+// The unit's user has written the description, so the program and the access, which root
+// puts into the unit, are not taken from there.
 Result<agent::OwnersEtcd> ask_unit(const EtcdUnit& unit, const agent::OwnersAccess& access,
                                    const machine::Layout& layout, Span timeout) {
     const std::filesystem::path program = QUORATE_TRY(unit.program());
     const machine::Layout described = description_directory();
-    QUORATE_TRY(remove_tree(described.root()));
-    QUORATE_TRY(make_directory(layout.root()));
-    const ServiceUser user = QUORATE_TRY(unit.user());
+    const SystemUser user = QUORATE_TRY(unit.user());
     QUORATE_TRY(give_to_service(layout, user));
+    QUORATE_TRY(remove_tree(described.root()));
     std::vector<std::string> words = run_words(unit, layout);
     words.emplace_back(describe_option);
     QUORATE_TRY(unit.start_quorate_with(words));
@@ -141,9 +141,10 @@ Result<void> check_machine(const EtcdUnit& unit, const agent::OwnersAccess& acce
     if (founds && !access.user.empty() && access.user != etcd::root)
         return refused("a new cluster has only the user root", "--user " + access.user);
     QUORATE_TRY(unit.program());
-    const ServiceUser user = QUORATE_TRY(unit.user());
-    QUORATE_TRY(check_user_can_read(access, user));
-    return check_server_directory(layout);
+    const SystemUser user = QUORATE_TRY(unit.user());
+    QUORATE_TRY(check_server_directory(layout));
+    QUORATE_TRY(act_as_service(layout, user));
+    return check_user_can_read(access);
 }
 
 Result<agent::OwnersEtcd> describe_new_member(const EtcdUnit& unit,
@@ -171,8 +172,7 @@ Result<void> withdraw(const EtcdUnit& unit, const machine::Layout& layout, Failu
     if (why.cause == FailureCause::input) why.cause = FailureCause::refusal;
     const auto withdrawn = printed_now(why);
     if (is_server(layout)) return withdrawn;
-    std::error_code not_empty;
-    std::filesystem::remove(layout.root(), not_empty);
+    remove_data_directory(layout);
     for (const Result<void>& undone :
          {unit.start_etcd_itself(), unit.forget_failures(), forget_service()})
         if (!undone) warn(text_of(undone.error()));
@@ -203,7 +203,7 @@ Result<void> start_new_member(const EtcdUnit& unit, const agent::OwnersAccess& a
     if (!etcd) return withdraw(unit, layout, etcd.error());
     if (const auto outcome = start_server(server); !outcome)
         return withdraw(unit, layout, outcome.error());
-    const ServiceUser user = QUORATE_TRY(unit.user());
+    const SystemUser user = QUORATE_TRY(unit.user());
     QUORATE_TRY(put_agent_into(unit, layout, *etcd, user));
     QUORATE_TRY(unit.enable());
     return unit.restart();
@@ -219,7 +219,7 @@ Result<void> add_member(const EtcdUnit& unit, const agent::OwnersAccess& access,
     QUORATE_TRY(with_cause(FailureCause::refusal, is_server(layout)
                                                       ? check_is_repeated(layout, access, server)
                                                       : Result<void>()));
-    const std::string drop_in = read_file(unit.drop_in()).value_or(std::nullopt).value_or("");
+    const std::string drop_in = unit.drop_in_text();
     if (drop_in.empty() || drop_in.find(describe_option) != std::string::npos) {
         QUORATE_TRY(start_new_member(unit, access, server, timeout));
     } else if (const auto state = unit.state(); state && state->running == Manager::none) {

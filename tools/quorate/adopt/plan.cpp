@@ -1,8 +1,6 @@
 #include "tools/quorate/adopt/plan.hpp"
 
-#include <fcntl.h>
 #include <linux/magic.h>
-#include <sys/fsuid.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
@@ -64,17 +62,12 @@ bool is_in_memory(const std::filesystem::path& directory) {
            (found.f_type == TMPFS_MAGIC || found.f_type == RAMFS_MAGIC);
 }
 
-// The agents run as that user. etcd has read its own files already.
-Result<void> check_user_can_read(const agent::OwnersAccess& access, ServiceUser user) {
+// The agents run as the user of this command. etcd has read its own files already.
+Result<void> check_user_can_read(const agent::OwnersAccess& access) {
     for (const std::string& file : {access.cacert, access.cert, access.key}) {
         if (file.empty()) continue;
         QUORATE_TRY(check_service_can_use(file));
-        ::setfsgid(user.group);
-        ::setfsuid(user.user);
-        const FileDescriptor opened(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
-        ::setfsuid(0);
-        ::setfsgid(0);
-        if (opened.get() < 0)
+        if (::access(file.c_str(), R_OK) != 0)
             return refused(
                 "is missing, or the user of etcd cannot read it; the agents run as that "
                 "user",
@@ -86,6 +79,7 @@ Result<void> check_user_can_read(const agent::OwnersAccess& access, ServiceUser 
 Result<void> check_server_directory(const machine::Layout& layout) {
     QUORATE_TRY(check_service_can_use(installed_program()));
     QUORATE_TRY(check_service_can_use(layout.root()));
+    QUORATE_TRY(check_place_is_roots(layout));
     const servers::DirectorySurvey survey = QUORATE_TRY(servers::survey_directory(layout));
     if (survey.content == consensus::DirectoryContent::other)
         return refused("holds " + survey.stranger + "; choose an empty directory with --dir",
@@ -121,12 +115,14 @@ Result<AdoptionPlan> plan_adoption(const EtcdUnit& unit, const agent::OwnersAcce
                                    const machine::Layout& layout, std::uint16_t port_base) {
     OwnersProcess process = QUORATE_TRY(unit.process());
     process.start.access = access;
-    QUORATE_TRY(check_user_can_read(access, process.user));
+    QUORATE_TRY(check_server_directory(layout));
+    // etcd can change its own command line, and so the paths that are read from here on.
+    QUORATE_TRY(act_as_service(layout, process.user));
+    QUORATE_TRY(check_user_can_read(access));
     AdoptionPlan plan{
         QUORATE_TRY(agent::OwnersEtcd::of(process.start)), process.user, {}, {}, {}, {}};
     QUORATE_TRY(plan.etcd.check_options());
     QUORATE_TRY(check_wal_directory(plan.etcd));
-    QUORATE_TRY(check_server_directory(layout));
 
     const backup::ServingMember own = QUORATE_TRY(own_member(plan.etcd));
     plan.cluster = QUORATE_TRY(checkup::survey(own, plan.etcd.keys().login));
@@ -175,7 +171,7 @@ void print_adoption_plan(const AdoptionPlan& plan, const machine::Layout& layout
               << plan.etcd.data_directory().string() << "\nchanges  " << unit
               << " starts Quorate, and Quorate starts etcd; etcd's log moves to `quorate log`"
               << "\n         Quorate keeps its files in " << layout.root().string() << " and "
-              << service_config_dir << "\n";
+              << system_config_dir << "\n";
     const char* label = "risks    ";
     for (const auto& [check, evidence, next_step] : checkup.findings)
         std::cout << std::exchange(label, "         ") << evidence << "; " << next_step << "\n";

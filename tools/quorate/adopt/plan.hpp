@@ -8,7 +8,7 @@ namespace quorate::cli {
 
 struct AdoptionPlan {
     agent::OwnersEtcd etcd;
-    ServiceUser user;
+    SystemUser user;
     checkup::RunningEtcd cluster;
     std::vector<ReplicaAddress> members;  // of `cluster`, in the same order: by name
     Ordinal self;
@@ -18,11 +18,12 @@ struct AdoptionPlan {
 
 // The checks that a new member needs as well. Each refusal has its next step.
 bool is_in_memory(const std::filesystem::path& directory);
-Result<void> check_user_can_read(const agent::OwnersAccess& access, ServiceUser user);
+Result<void> check_user_can_read(const agent::OwnersAccess& access);
 Result<void> check_server_directory(const machine::Layout& layout);
 Result<void> check_wal_directory(const agent::OwnersEtcd& etcd);
 
-// `port_base`: as for `quorate server`. Refused: one line with the cause and the next step.
+// Goes on as the user of the unit. `port_base`: as for `quorate server`. Refused: one line with the
+// cause and the next step.
 Result<AdoptionPlan> plan_adoption(const EtcdUnit& unit, const agent::OwnersAccess& access,
                                    const machine::Layout& layout, std::uint16_t port_base);
 

@@ -121,6 +121,7 @@ Result<std::string> unit_of_the_only_etcd() {
 }
 
 Result<std::string> output_of_systemctl(std::vector<std::string> words) {
+    const AsRoot root;
     words.insert(words.begin(), "systemctl");
     std::array<int, 2> ends{};
     if (::pipe2(ends.data(), O_CLOEXEC) != 0) return failed("run", errno, "systemctl");
@@ -180,6 +181,7 @@ std::string last_exec_start(const std::vector<std::string>& files) {
 }
 
 Result<EtcdUnit> EtcdUnit::find(const std::string& named) {
+    const AsRoot root;
     if (named.find_first_of("/ \t\n\"'$%;") != std::string::npos || named.starts_with('-'))
         return refused("is no name of a unit", "--unit " + named);
     std::string name = named.empty() || named.ends_with(".service") ? named : named + ".service";
@@ -199,6 +201,16 @@ Result<EtcdUnit> EtcdUnit::find(const std::string& named) {
 
 fs::path EtcdUnit::drop_in() const {
     return fs::path(unit_directory) / (name_ + ".d") / drop_in_name;
+}
+
+bool EtcdUnit::has_drop_in() const {
+    const AsRoot root;
+    return present(drop_in());
+}
+
+std::string EtcdUnit::drop_in_text() const {
+    const AsRoot root;
+    return read_file(drop_in()).value_or(std::nullopt).value_or("");
 }
 
 Result<std::map<std::string, std::string>> EtcdUnit::properties(const std::string& names) const {
@@ -221,6 +233,7 @@ Result<UnitState> EtcdUnit::state() const {
 }
 
 Result<std::string> EtcdUnit::owners_command_line() const {
+    const AsRoot root;
     auto values = QUORATE_TRY(properties("FragmentPath,DropInPaths"));
     std::istringstream paths(values["FragmentPath"] + " " + values["DropInPaths"]);
     std::vector<std::string> files;
@@ -243,7 +256,7 @@ Result<std::string> EtcdUnit::owners_command_line() const {
 Result<fs::path> EtcdUnit::program() const {
     auto values =
         QUORATE_TRY(properties("ExecStop,ExecStopPost,DynamicUser,WatchdogUSec,NeedDaemonReload"));
-    if (values["NeedDaemonReload"] == "yes" && !present(drop_in()))
+    if (values["NeedDaemonReload"] == "yes" && !has_drop_in())
         return refused("has changed on the disk; run systemctl daemon-reload", name_);
     const std::string line = QUORATE_TRY(owners_command_line());
     const std::string command = line.substr(program_at(line));
@@ -265,16 +278,17 @@ Result<fs::path> EtcdUnit::program() const {
     return program;
 }
 
-Result<ServiceUser> EtcdUnit::user() const {
+Result<SystemUser> EtcdUnit::user() const {
     auto values = QUORATE_TRY(properties("User,Group"));
     const std::string name = values["User"].empty() ? "root" : values["User"];
     const passwd* user = ::getpwnam(name.c_str());
     if (user == nullptr) return refused("has User=" + name + ", which is no user's name", name_);
     const group* named = ::getgrnam(values["Group"].c_str());
-    return ServiceUser{user->pw_uid, named == nullptr ? user->pw_gid : named->gr_gid};
+    return SystemUser{user->pw_uid, named == nullptr ? user->pw_gid : named->gr_gid};
 }
 
 Result<OwnersProcess> EtcdUnit::process() const {
+    const AsRoot root;
     const pid_t pid = QUORATE_TRY(state()).pid;
     if (pid == 0)
         return refused(
@@ -326,6 +340,7 @@ Result<bool> EtcdUnit::drop_in_has_the_units_command() const {
 }
 
 Result<void> EtcdUnit::start_etcd_itself() const {
+    const AsRoot root;
     QUORATE_TRY(remove_tree(drop_in()));
     std::error_code not_empty;
     fs::remove(drop_in().parent_path(), not_empty);
@@ -333,7 +348,7 @@ Result<void> EtcdUnit::start_etcd_itself() const {
 }
 
 Result<void> EtcdUnit::load_what_is_written() const {
-    if ((QUORATE_TRY(state()).configured == Manager::quorate) == present(drop_in())) return {};
+    if ((QUORATE_TRY(state()).configured == Manager::quorate) == has_drop_in()) return {};
     return run_tool({"systemctl", "daemon-reload"});
 }
 

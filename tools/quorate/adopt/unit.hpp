@@ -22,7 +22,7 @@ struct UnitState {
 // The etcd that a unit runs without Quorate.
 struct OwnersProcess {
     agent::OwnersStart start;
-    ServiceUser user;
+    SystemUser user;
 };
 
 class EtcdUnit {
@@ -33,11 +33,13 @@ class EtcdUnit {
 
     const std::string& name() const { return name_; }
     std::filesystem::path drop_in() const;
+    bool has_drop_in() const;
+    std::string drop_in_text() const;  // empty: there is none, or it cannot be read
     Result<UnitState> state() const;
 
     // Its etcd. Refused: the unit could not run Quorate in its place.
     Result<std::filesystem::path> program() const;
-    Result<ServiceUser> user() const;
+    Result<SystemUser> user() const;
     // Refused: as program(), or it does not run.
     Result<OwnersProcess> process() const;
 

@@ -124,11 +124,14 @@ void add_check_also_of_any_etcd(const Verb& program, NewLocator new_locator) {
     const auto arguments = std::make_shared<CheckArguments>(new_locator);
     const Verb verb = add_check_verb(program, arguments);
     verb.add_option("--endpoint", arguments->endpoint,
-                    "client URL of an etcd to check instead, such as https://db:2379");
+                    "client URL of an etcd to check instead, such as https://db:2379")
+        .instead_of_dir();
     add_etcd_access(verb, arguments->access);
     verb.add_option("--data", arguments->data, "data directory of a stopped member")
+        .instead_of_dir()
         .excludes({"--endpoint"});
     verb.add_option("--snapshot-file", arguments->snapshot, "snapshot file, not encrypted")
+        .instead_of_dir()
         .excludes({"--endpoint", "--data"});
 }
 

@@ -149,12 +149,13 @@ void add_usage(const Verb& program, NewLocator new_locator) {
 void add_usage_also_of_any_etcd(const Verb& program, NewLocator new_locator) {
     const auto arguments = std::make_shared<UsageArguments>(new_locator);
     const Verb verb = add_usage_verb(program, arguments);
-    verb.add_option(
-        "--endpoint", arguments->endpoint,
-        "client URL of an etcd to use instead of this cluster, such as https://db:2379");
+    verb.add_option("--endpoint", arguments->endpoint,
+                    "client URL of an etcd to use instead of this cluster, such as https://db:2379")
+        .instead_of_dir();
     add_etcd_access(verb, arguments->access);
     verb.add_option("--snapshot-file", arguments->snapshot,
                     "snapshot file to use instead of this cluster")
+        .instead_of_dir()
         .excludes({"--endpoint"});
 }
 

@@ -31,7 +31,7 @@ class ClientDirectories final : public Clients {
             is_installed(layout_) && !present(client.directory) && present(parent) &&
             ::access(parent.c_str(), W_OK) != 0)
             return refused("the service cannot create it; first run sudo install -d -o quorate " +
-                               (group.empty() ? "" : "-g " + as_word(group) + " ") +
+                               (group.empty() ? "" : "-g " + as_word(group) + " -m 2750 ") +
                                as_word(client.directory),
                            client.directory);
         ClientAccess access{client.directory, {}, {}};

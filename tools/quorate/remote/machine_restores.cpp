@@ -2,11 +2,13 @@
 #include <iostream>
 
 #include "adapters/base/files.hpp"
+#include "adapters/base/opened_files.hpp"
 #include "adapters/config/quota.hpp"
 #include "adapters/machine/desired.hpp"
 #include "adapters/machine/record.hpp"
 #include "adapters/places/machine/backup_setup.hpp"
 #include "adapters/places/machine/generations.hpp"
+#include "tools/cli/printable.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/migration/claim.hpp"
 #include "tools/quorate/remote/machine.hpp"
@@ -32,7 +34,8 @@ class MachineRestores final : public Restores {
         source.workplace = layout_.root();
         // `apply` may run in another directory.
         for (std::string* path : {&source.place, &source.private_key})
-            if (!path->empty() && present(*path)) *path = fs::absolute(*path);
+            if (!path->empty() && !store::is_url(*path) && present(*path))
+                *path = fs::absolute(*path);
         return source_for(layout_, source);
     }
 
@@ -66,7 +69,14 @@ class MachineRestores final : public Restores {
                       << std::endl;
         if (planned.partial.selection) QUORATE_TRY(write_selection(layout_, planned.partial));
         QUORATE_TRY(write_restore_plan(layout_, planned.plan));
-        return "quorate restore apply --token " + planned.plan.token + in_dir(layout_);
+        // Root opens only what a person names, never what a plan in this directory says.
+        const Source& source = planned.plan.source;
+        const std::string file = source.place.substr(source.place.starts_with("file://") ? 7 : 0);
+        std::string command = "quorate restore apply";
+        if (is_kept_open(file)) command += " " + as_word(source.place);
+        if (is_kept_open(source.private_key))
+            command += " --identity " + as_word(source.private_key);
+        return command + " --token " + planned.plan.token + in_dir(layout_);
     }
 
     // The plan stays, so that the command can be repeated however far it came.

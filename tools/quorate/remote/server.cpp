@@ -182,7 +182,7 @@ void add_problems_of_owners_files(const machine::Layout& layout, Ordinal self,
     const auto adopted = agent::read_owners_etcd(layout).value_or(std::nullopt);
     if (!adopted) return;
     if (const auto unit = EtcdUnit::find(adopted->start().unit);
-        unit && present(unit->drop_in()) && !unit->drop_in_has_the_units_command().value_or(true))
+        unit && unit->has_drop_in() && !unit->drop_in_has_the_units_command().value_or(true))
         status.problems.insert(
             status.problems.begin(),
             {Topic::replica,

@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "adapters/base/files.hpp"
+#include "adapters/base/opened_files.hpp"
 #include "adapters/base/sha256.hpp"
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/json/text.hpp"
@@ -132,9 +133,8 @@ Revision revision_in_token(std::string_view token) {
 bool has_history(const Source& source) {
     constexpr std::string_view scheme = "file://";
     std::error_code ignored;
-    if (fs::is_regular_file(
-            source.place.substr(source.place.starts_with(scheme) ? scheme.size() : 0), ignored))
-        return false;
+    const fs::path path = source.place.substr(source.place.starts_with(scheme) ? scheme.size() : 0);
+    if (fs::is_regular_file(path, ignored) || is_kept_open(path)) return false;
     const auto store = store::open_store(source.place);
     if (!store) return true;
     const auto listed = backup::list_snapshots(**store);

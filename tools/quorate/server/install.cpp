@@ -38,7 +38,7 @@ Type=notify
 TimeoutStartSec=infinity
 # A new disk belongs to root.
 ExecStartPre=+install --directory --owner=quorate --group=quorate --mode=700 @DIR@
-ExecStart=@PROGRAM@ server --dir @DIR@ --config-dir /etc/quorate --hosts-file /run/quorate/hosts
+ExecStart=@PROGRAM@ server --dir @DIR@ --config-dir /etc/quorate/service --hosts-file /run/quorate/hosts
 # A reload starts the Quorate that is installed now, and restarts no etcd.
 ExecReload=/bin/sh -c 'kill -HUP $MAINPID'
 # The server stops its etcd itself. After a crash, the next one reattaches it.
@@ -62,7 +62,7 @@ Environment=XDG_RUNTIME_DIR=/run/quorate
 # The sandbox. A backup store and the directory of a client may be anywhere that the user can write,
 # except in /etc, /home, /tmp and /usr.
 ProtectSystem=full
-ReadWritePaths=-/etc/quorate -@DIR@
+ReadWritePaths=-/etc/quorate/service -@DIR@
 ProtectHome=yes
 PrivateTmp=yes
 CapabilityBoundingSet=
@@ -89,7 +89,7 @@ WantedBy=multi-user.target
 
 Result<void> check_installation(const ServerArguments& arguments, const machine::Layout& layout) {
     QUORATE_TRY(must_not_be_adopted(layout));
-    if (::geteuid() != 0)
+    if (!can_be_root())
         return refused("needs root; run it with sudo, or run quorate server in the foreground",
                        "server install");
     // sd_booted(3)
@@ -110,7 +110,28 @@ Result<void> check_installation(const ServerArguments& arguments, const machine:
         QUORATE_TRY(check_service_can_use(etcd.path));
     }
     QUORATE_TRY(check_service_can_use(installed_program()));
-    return check_service_can_use(layout.root());
+    QUORATE_TRY(check_service_can_use(layout.root()));
+    return check_place_is_roots(layout);
+}
+
+Result<SystemUser> user_of_service() {
+    if (::getpwnam(service_user) == nullptr)
+        QUORATE_TRY(
+            run_tool({"useradd", "--system", "--user-group", "--no-create-home", "--home-dir",
+                      "/nonexistent", "--shell", "/usr/sbin/nologin", service_user}));
+    const passwd* user = ::getpwnam(service_user);
+    if (user == nullptr) return refused("there is no such user", service_user);
+    return SystemUser{user->pw_uid, user->pw_gid};
+}
+
+// Where a service has been before, the command founds or joins as its user. Elsewhere it is root
+// until the files are complete, and so can read the first data wherever that is.
+Result<void> prepare_directories(const machine::Layout& layout) {
+    if (::geteuid() == 0) return {};
+    const SystemUser user = QUORATE_TRY(user_of_service());
+    QUORATE_TRY(act_as_service(layout, user));
+    QUORATE_TRY(give_data_directory(layout, user));
+    return give_config_directory(user);
 }
 
 std::optional<servers::ServerOptions> options_in(const machine::Layout& layout) {
@@ -126,13 +147,8 @@ bool runs_this_program(pid_t pid) {
 
 // A reload restarts the agent, so a command that is only repeated causes none.
 Result<void> start_service(const machine::Layout& layout, bool has_new_options) {
-    if (::getpwnam(service_user) == nullptr)
-        QUORATE_TRY(
-            run_tool({"useradd", "--system", "--user-group", "--no-create-home", "--home-dir",
-                      "/nonexistent", "--shell", "/usr/sbin/nologin", service_user}));
-    const passwd* user = ::getpwnam(service_user);
-    if (user == nullptr) return refused("there is no such user", service_user);
-    QUORATE_TRY(give_to_service(layout, {user->pw_uid, user->pw_gid}));
+    const SystemUser user = QUORATE_TRY(user_of_service());
+    QUORATE_TRY(give_to_service(layout, user));
     QUORATE_TRY(write_unit_file(unit_file, unit_text(installed_program(), layout.root())));
     QUORATE_TRY(run_tool({"systemctl", "--quiet", "enable", "quorate"}));
     // A server that waits for the others is still starting for systemd, which would reload it only
@@ -169,6 +185,7 @@ Result<void> leave_as_the_last(const machine::Layout& layout, Span timeout) {
 
 Result<void> remove_service() {
     if (present(unit_file)) {
+        const AsRoot root;
         QUORATE_TRY(run_tool({"systemctl", "--quiet", "disable", "--now", "quorate"}));
         QUORATE_TRY(remove_tree(unit_file));
         QUORATE_TRY(run_tool({"systemctl", "daemon-reload"}));
@@ -216,6 +233,7 @@ Result<void> await_vote(const machine::Layout& layout, Span timeout, const std::
 Result<void> install_server(ServerArguments arguments) {
     const machine::Layout layout = home_at(arguments.dir);
     QUORATE_TRY(as_input(check_installation(arguments, layout)));
+    QUORATE_TRY(as_input(prepare_directories(layout)));
     arguments.options.config_dir = service_config_dir;
     const auto options_before = options_in(layout);
     const auto outcome =
@@ -232,7 +250,7 @@ Result<void> install_server(ServerArguments arguments) {
 Result<void> uninstall_server(const machine::Layout& layout, Leaving leaving, Span timeout) {
     QUORATE_TRY(must_not_be_adopted(layout));
     const bool has_unit = is_installed(layout);
-    if (has_unit && ::geteuid() != 0)
+    if (has_unit && !can_be_root())
         return bad_input("server uninstall: needs root; run it with sudo");
     const bool has_left = servers::is_marked_as_removed(layout);
     if (auto server = must_be_a_server(layout); !server && !has_unit && !has_left) return server;

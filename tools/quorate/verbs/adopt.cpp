@@ -48,7 +48,7 @@ agent::OwnersAccess with_absolute_paths(agent::OwnersAccess access) {
 
 // Only root can read the variables of another user's process, and change a unit.
 Result<EtcdUnit> unit_of(const AdoptArguments& arguments, const std::string& verb) {
-    if (::geteuid() != 0) return bad_input("adopt " + verb + ": needs root; run it with sudo");
+    if (!can_be_root()) return bad_input("adopt " + verb + ": needs root; run it with sudo");
     if (arguments.access.user.find_first_of(" \t\n\"'\\$%;") != std::string::npos)
         return bad_input("--user " + arguments.access.user +
                          ": a unit of systemd cannot name this user");
@@ -76,7 +76,7 @@ std::string apply_command(const AdoptArguments& arguments, const std::string& to
 
 Result<void> plan_verb(const AdoptArguments& arguments) {
     const auto unit = QUORATE_TRY(unit_of(arguments, "plan"));
-    if (present(unit.drop_in()))
+    if (unit.has_drop_in())
         return failure_of(FailureCause::refusal,
                           unit.name() +
                               ": starts Quorate already; see quorate status. If an adoption "
@@ -102,7 +102,7 @@ Result<AdoptionRequest> request_to_apply(const AdoptArguments& arguments, const 
     if (!arguments.join_token.empty())
         request.join_token =
             QUORATE_TRY(servers::parse_token(arguments.join_token, "--join-token"));
-    if (present(unit.drop_in())) return request;
+    if (unit.has_drop_in()) return request;
     request.plan = QUORATE_TRY(plan_of(arguments, unit));
     if (arguments.token == request.plan->token) return request;
     return refused(arguments.token.empty()
@@ -114,7 +114,7 @@ Result<AdoptionRequest> request_to_apply(const AdoptArguments& arguments, const 
 }
 
 Result<AdoptionRequest> request_to_undo(const AdoptArguments& arguments, const EtcdUnit& unit) {
-    if (!present(unit.drop_in()) && !present(home_at(arguments.dir).adopted_members()))
+    if (!unit.has_drop_in() && !present(home_at(arguments.dir).adopted_members()))
         return refused(
             "is not adopted, so there is nothing to undo; if quorate server list has it on another "
             "machine, repeat the quorate adopt apply that was interrupted, and undo that",
@@ -123,6 +123,7 @@ Result<AdoptionRequest> request_to_undo(const AdoptArguments& arguments, const E
 }
 
 Result<machine::FileLock> lock_for_change(const EtcdUnit& unit) {
+    const AsRoot root;
     auto lock = machine::FileLock::attempt(adoption_lock);
     if (!lock)
         return failure_of(FailureCause::refusal,

@@ -214,9 +214,9 @@ void add_backup_follow(const Verb& backup) {
         "follow", "runs a continuous backup in the foreground, also of an etcd without Quorate");
     verb.add_option("store", arguments->store, store_help).required();
     verb.add_option("--dir", arguments->dir, "directory of the cluster").show_default();
-    verb.add_option(
-        "--endpoint", arguments->endpoint,
-        "client URL of an etcd to use instead of this cluster, such as https://db:2379");
+    verb.add_option("--endpoint", arguments->endpoint,
+                    "client URL of an etcd to use instead of this cluster, such as https://db:2379")
+        .instead_of_dir();
     add_etcd_access(verb, arguments->access);
     verb.add_option("--schedule", arguments->schedule,
                     "when to take a new snapshot: an interval (6h) or a cron schedule "

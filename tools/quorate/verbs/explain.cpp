@@ -145,6 +145,7 @@ void add_explain_also_of_files(const Verb& program, NewLocator new_locator) {
     auto arguments = std::make_shared<ExplainArguments>(new_locator);
     const Verb verb = add_explain_verb(program, arguments);
     verb.add_option("--journal", arguments->journal, "a journal directory or an exported file")
+        .instead_of_dir()
         .excludes({"--dir", "--replica"});
     arguments->add_format(verb);
 }

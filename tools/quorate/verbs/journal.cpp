@@ -8,6 +8,7 @@
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/logs.hpp"
 #include "tools/quorate/remote/target.hpp"
+#include "tools/quorate/user/named_files.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -49,9 +50,11 @@ Result<void> export_to(const JournalArguments& arguments) {
         file.flush();
         return with_cause(FailureCause::journal, done);
     }
+    const NamedOutput output(arguments.file);
     QUORATE_TRY(
         with_cause(FailureCause::journal,
-                   journal::export_to_file(*source, arguments.file, EventSeq{arguments.from})));
+                   journal::export_to_file(*source, output.path(), EventSeq{arguments.from})));
+    QUORATE_TRY(output.deliver());
     std::cout << extent_of(*source) << "\nexported to " << arguments.file << std::endl;
     return {};
 }
@@ -123,7 +126,9 @@ void add_journal_export(const Verb& journal) {
     auto arguments = std::make_shared<JournalArguments>();
     const Verb verb = add_verb_of_path(journal, "export", "exports the journal to a single file",
                                        arguments, export_to);
-    verb.add_option("file", arguments->file, "output file, or - for stdout").show_default();
+    verb.add_option("file", arguments->file, "output file, or - for stdout")
+        .names_output()
+        .show_default();
     verb.add_option("--from-event", arguments->from, "first event that must be replayable");
 }
 

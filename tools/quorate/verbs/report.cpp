@@ -1,9 +1,6 @@
 // quorate report: the journals of a cluster as one HTML page (incident/incident.hpp).
 
-#include <unistd.h>
-
 #include <algorithm>
-#include <cstdlib>
 #include <iostream>
 
 #include "adapters/base/files.hpp"
@@ -18,6 +15,7 @@
 #include "tools/quorate/remote/local.hpp"
 #include "tools/quorate/remote/logs.hpp"
 #include "tools/quorate/remote/target.hpp"
+#include "tools/quorate/user/named_files.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {
@@ -127,13 +125,11 @@ Result<void> write_incident(const ReportArguments& arguments,
         if (out << page << std::flush) return {};
         return failure_of(FailureCause::other, "cannot write the page to stdout");
     }
-    QUORATE_TRY(replace_file(fs::absolute(arguments.file, error), page));
+    const NamedOutput output(fs::absolute(arguments.file, error));
+    QUORATE_TRY(replace_file(output.path(), page));
+    QUORATE_TRY(output.deliver());
     std::cout << render_summary(found, output_columns()) << "\nwrote " << arguments.file
               << "; open it in a browser" << std::endl;
-    if (const char* user = std::getenv("SUDO_USER");
-        user != nullptr && std::string_view(user) != "root" && ::geteuid() == 0)
-        std::cout << "only root may read it; to change that: sudo chown " << as_word(user) << " "
-                  << as_word(arguments.file) << std::endl;
     return {};
 }
 
@@ -141,7 +137,9 @@ Verb add_report_verb(const Verb& program, ReportArguments& arguments) {
     const Verb verb =
         program.add_verb("report", "writes an HTML page with a timeline of what happened, and why");
     verb.add_option("--since", arguments.since, "only events newer than this, such as 2h");
-    verb.add_option("--to", arguments.file, "output file, or - for stdout").show_default();
+    verb.add_option("--to", arguments.file, "output file, or - for stdout")
+        .names_output()
+        .show_default();
     return verb;
 }
 
@@ -160,7 +158,8 @@ void add_report_also_of_files(const Verb& program) {
     auto arguments = std::make_shared<ReportArguments>();
     const Verb verb = add_report_verb(program, *arguments);
     verb.add_option("paths", arguments->paths,
-                    "the directory of a cluster, running or stopped; or exported journals");
+                    "the directory of a cluster, running or stopped; or exported journals")
+        .instead_of_dir();
     verb.add_option("--dir", arguments->dir, "directory of the cluster").excludes({"paths"});
     verb.runs([arguments]() -> Result<void> {
         if (!arguments->paths.empty()) return write_incident(*arguments, read_local_accounts);

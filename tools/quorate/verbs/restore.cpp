@@ -1,5 +1,8 @@
 // quorate restore: a running cluster goes back to a snapshot, or gets some keys back from one.
 // `plan` shows what that changes; `apply` needs the token of exactly that plan.
+#include <unistd.h>
+
+#include <cerrno>
 #include <iostream>
 #include <nlohmann/json.hpp>
 
@@ -29,6 +32,22 @@ struct RestoreArguments : TargetArguments {
     std::string token;
     Duration timeout = "15m";
 };
+
+// `apply` takes its files from the plan. They are named again only for root to open them.
+Result<void> check_are_planned_files(const Source& given, const Source& planned) {
+    for (const auto file : {&Source::place, &Source::private_key}) {
+        const std::string& named = given.*file;
+        if (!named.empty() && home_at(named).root() != home_at(planned.*file).root())
+            return bad_input("is not the file of the plan; run quorate restore plan again", named);
+        if (named.empty() && (planned.*file).starts_with('/') &&
+            ::access((planned.*file).c_str(), R_OK) != 0 && errno == EACCES)
+            return bad_input(
+                "is closed to the owner of the cluster's directory; run the whole command that the "
+                "plan has printed, with sudo",
+                planned.*file);
+    }
+    return {};
+}
 
 // One run of `plan` or `apply`.
 class RestoreCommand {
@@ -70,6 +89,7 @@ class RestoreCommand {
                 FailureCause::refusal,
                 "the token does not match the latest plan, and only that is kept; run "
                 "quorate restore plan again");
+        QUORATE_TRY(check_are_planned_files(arguments_.source, plan.source));
         if (planned.partial.selection) return apply_keys(planned.partial, plan.source);
         if (QUORATE_TRY(watch_or_refuse(target_, plan.token, timeout_))) return {};
         const auto record = QUORATE_TRY(from_cluster(restores_.record()));
@@ -246,6 +266,9 @@ Verb add_restore_with_kept_plan(const Verb& program, NewLocator new_locator) {
     arguments->locator->add_options(plan);
     arguments->add_format(plan);
     apply.add_option("--token", arguments->token, "token printed by plan").required();
+    apply.add_option("source", arguments->source.place, "snapshot file, if plan prints it");
+    apply.add_option("--identity", arguments->source.private_key,
+                     "private key file, if plan prints it");
     add_give_up(apply, arguments->source.give_up);
     add_watch_time(apply, *arguments);
     arguments->locator->add_options(apply);

@@ -30,6 +30,7 @@
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/target.hpp"
 #include "tools/quorate/restore/source.hpp"
+#include "tools/quorate/user/named_files.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -170,7 +171,8 @@ Result<void> get(const SnapshotArguments& arguments) {
     const bool prints = arguments.to == "-";
     std::error_code error;
     const Scratch copy(scratch_path(std::filesystem::temp_directory_path(error), "snapshot"));
-    const std::filesystem::path to = prints ? copy.path() : std::filesystem::path(arguments.to);
+    const NamedOutput output(arguments.to);
+    const std::filesystem::path to = prints ? copy.path() : output.path();
     Source source = source_of(arguments);
     source.workplace = std::filesystem::absolute(to).parent_path();
     source.moment = QUORATE_TRY(moment_of(arguments.moment));
@@ -180,7 +182,7 @@ Result<void> get(const SnapshotArguments& arguments) {
     if (parse_utc(arguments.to))
         return bad_input("--to " + arguments.to +
                          ": looks like a time; use --at for the time and --to for the output file");
-    if (present(to)) return bad_input(arguments.to + ": already exists");
+    if (!prints && output.exists()) return bad_input(arguments.to + ": already exists");
     const auto got = fetch_source(source, to, warn);
     if (!got) return unusable(got.error());
     if (auto agreed = check_consent(got->losses, arguments.give_up, arguments.store); !agreed) {
@@ -191,6 +193,7 @@ Result<void> get(const SnapshotArguments& arguments) {
     const auto file = std::filesystem::absolute(to);
     for (const auto& path : {file, file.parent_path()})
         QUORATE_TRY(sync(path));
+    QUORATE_TRY(output.deliver());
     std::cout << got->title << ": written to " << arguments.to
               << "; to create a cluster from it: quorate up --from " << arguments.to
               << "; without Quorate: etcdutl snapshot restore " << arguments.to
@@ -294,7 +297,7 @@ void add_store_verbs(const Verb& verb, const std::shared_ptr<Locator>& locator) 
 
     const Verb got = add("get", "exports a snapshot as a plain etcd snapshot file");
     got.add_option("name", arguments->source.name, "snapshot name; default: the newest");
-    got.add_option("--to", arguments->to, "output file, or - for stdout").required();
+    got.add_option("--to", arguments->to, "output file, or - for stdout").names_output().required();
     add_source_options(got, arguments->source, arguments->moment);
     add_give_up(got, arguments->give_up);
     runs(got, get, [](const auto& a) {

@@ -136,12 +136,13 @@ void add_create_also_of_any_etcd(const Verb& snapshot, NewLocator new_locator) {
     const Verb verb = snapshot.add_verb("create", "takes a snapshot from a serving member");
     verb.add_option("store", arguments->store, store_help);
     arguments->locator->add_options(verb);
-    verb.add_option(
-        "--endpoint", arguments->endpoint,
-        "client URL of an etcd to use instead of this cluster, such as https://db:2379");
+    verb.add_option("--endpoint", arguments->endpoint,
+                    "client URL of an etcd to use instead of this cluster, such as https://db:2379")
+        .instead_of_dir();
     add_etcd_access(verb, arguments->access);
     verb.add_option("--data", arguments->data,
                     "data directory of a stopped member, or DIR/replica-K")
+        .instead_of_dir()
         .excludes({"--endpoint"});
     verb.add_option("--etcd", arguments->etcd, "etcd binary for --data; default: as for up")
         .needs("--data");
