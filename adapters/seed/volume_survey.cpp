@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <functional>
-#include <nlohmann/json.hpp>
 #include <optional>
 #include <utility>
 
@@ -20,7 +19,6 @@ namespace quorate::agent {
 namespace {
 
 namespace fs = std::filesystem;
-using Json = nlohmann::json;
 
 // etcd's data directory, in its place or set aside.
 struct DataFolder {
@@ -174,33 +172,6 @@ Result<revisions::Content> content_of_parts(const SurveyedVolume& place, SourceP
     return revisions::read_content(snapshot.path());
 }
 
-Json origin_json(const DataOrigin& origin) {
-    Json members = Json::array();
-    for (const MemberId member : origin.members)
-        members.push_back(member.value);
-    return {{"lineage", origin.lineage.value},
-            {"epoch", origin.epoch.value},
-            {"cluster_id", origin.cluster_id.value},
-            {"member_id", origin.member_id.value},
-            {"members", members}};
-}
-
-template <class Id>
-Id id_at(const Json& json, const char* key) {
-    return Id{json.at(key).get<decltype(Id::value)>()};
-}
-
-DataOrigin origin_in(const Json& json) {
-    DataOrigin origin{id_at<Lineage>(json, "lineage"),
-                      id_at<Epoch>(json, "epoch"),
-                      id_at<ClusterId>(json, "cluster_id"),
-                      id_at<MemberId>(json, "member_id"),
-                      {}};
-    for (const Json& member : json.at("members"))
-        origin.members.push_back({member.get<std::uint64_t>()});
-    return origin;
-}
-
 }  // namespace
 
 Result<std::string> digest_of_database(const fs::path& db) {
@@ -247,55 +218,6 @@ Result<void> write_source(const SurveyedVolume& place, const std::string& name,
                        place.volume.root);
     return write_replayed_snapshot(
         {wanted->db, std::move(wanted->entries), place.etcd, place.scratch}, to);
-}
-
-Json json_of(const VolumeSurvey& survey) {
-    Json json = {{"sources", Json::array()},
-                 {"logs", Json::array()},
-                 {"damage", survey.damage},
-                 {"failures", survey.failures}};
-    for (const auto& [source, keys, digest, origin, v2_keys] : survey.sources)
-        json["sources"].push_back({{"name", source.name},
-                                   {"revision", source.revision.value},
-                                   {"term", source.position->term.value},
-                                   {"index", source.position->index.value},
-                                   {"committed", source.committed.value},
-                                   {"keys", keys},
-                                   {"digest", digest},
-                                   {"v2_keys", v2_keys},
-                                   {"origin", origin_json(origin)}});
-    for (const auto& [origin, last, commit] : survey.logs)
-        json["logs"].push_back({{"origin", origin_json(origin)},
-                                {"term", last.term.value},
-                                {"index", last.index.value},
-                                {"committed", commit.value}});
-    return json;
-}
-
-Result<VolumeSurvey> survey_in(const Json& json) {
-    const auto position_of = [](const Json& one) {
-        return LogPosition{id_at<Term>(one, "term"), id_at<LogIndex>(one, "index")};
-    };
-    try {
-        VolumeSurvey survey;
-        for (const Json& one : json.at("sources"))
-            survey.sources.push_back(
-                {{one.at("name").get<std::string>(), id_at<Revision>(one, "revision"),
-                  position_of(one), id_at<LogIndex>(one, "committed")},
-                 one.at("keys").get<std::uint64_t>(),
-                 one.at("digest").get<std::string>(),
-                 origin_in(one.at("origin")),
-                 one.at("v2_keys").get<std::uint64_t>()});
-        for (const Json& one : json.at("logs"))
-            survey.logs.push_back(
-                {origin_in(one.at("origin")), position_of(one), id_at<LogIndex>(one, "committed")});
-        survey.damage = json.at("damage").get<std::vector<std::string>>();
-        survey.failures = json.at("failures").get<std::vector<std::string>>();
-        return survey;
-    } catch (const Json::exception&) {
-        return refused("the answer cannot be read; use the same release as the pods",
-                       "quorate recover read");
-    }
 }
 
 }  // namespace quorate::agent

@@ -5,7 +5,6 @@
 
 #include <cstdint>
 #include <filesystem>
-#include <nlohmann/json_fwd.hpp>
 #include <string>
 #include <vector>
 
@@ -61,9 +60,5 @@ Result<void> write_source(const SurveyedVolume& place, const std::string& name,
 
 // SHA-256 of all records of a database or a snapshot, in hex.
 Result<std::string> digest_of_database(const std::filesystem::path& db);
-
-// For the way from a pod to kubectl quorate. Refused: the JSON is not such a survey.
-nlohmann::json json_of(const VolumeSurvey& survey);
-Result<VolumeSurvey> survey_in(const nlohmann::json& json);
 
 }  // namespace quorate::agent

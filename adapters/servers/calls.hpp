@@ -59,9 +59,8 @@ inline constexpr std::string_view request_path = "/agent/request";
 inline constexpr std::string_view cancel_path = "/agent/cancel";  // the id, in decimal
 inline constexpr std::string_view recovery_plan_path = "/agent/recovery-plan";
 inline constexpr std::string_view approve_path = "/agent/approve";  // the plan's token
-// These read the volume there.
-inline constexpr std::string_view journal_path = "/volume/journal";    // as it is exported
-inline constexpr std::string_view etcd_log_path = "/volume/etcd-log";  // how many lines
+// For the volume there (adapters/questions/door_line.hpp).
+inline constexpr std::string_view question_path = "/question";
 
 // A failure keeps its kind on the way.
 http::Page page_of(const Result<std::string>& answer);

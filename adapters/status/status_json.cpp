@@ -3,6 +3,7 @@
 #include "adapters/json/field.hpp"
 #include "adapters/json/reader.hpp"
 #include "adapters/status/json_codec.hpp"
+#include "adapters/status/kept_folder_json.hpp"
 #include "core/base/limits.hpp"
 
 namespace quorate::agent {
@@ -124,17 +125,6 @@ struct JsonFields<AllEvidence> {
         field("content", x.content);
         field("volume", x.volume);
         field("record", x.record);
-    }
-};
-
-template <>
-struct JsonFields<KeptFolder> {
-    static void of(auto& field, auto& x) {
-        field("folder", x.folder);
-        field("why", x.why);
-        field("at_us", x.at);
-        field("bytes", x.bytes);
-        field("epoch", x.epoch);
     }
 };
 

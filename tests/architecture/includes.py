@@ -68,13 +68,16 @@ ARROWS = {
     "adapters/status": EDGE + PURE + ["adapters/api", "adapters/config", "adapters/http",
                                       "adapters/metrics", "adapters/pki", "adapters/process",
                                       "adapters/machine", "adapters/seed"],
+    "adapters/questions": EDGE + ["adapters/api", "adapters/journal", "adapters/migration",
+                                  "adapters/process", "adapters/seed", "adapters/status", "core"],
     # A place puts an agent together, so it stands above it. The agent sees only adapters/places.
     "adapters/places/machine": PLACE + ["adapters/api", "adapters/backup", "adapters/etcd", "adapters/object_store",
                                         "adapters/revisions", "adapters/revisions/import"],
     "adapters/places/pod": PLACE + ["adapters/config/vcluster", "adapters/etcd", "adapters/kube",
                                     "adapters/log", "adapters/revisions/import"],
     "adapters/places/server": PLACE + ["adapters/api", "adapters/etcd", "adapters/journal", "adapters/peer",
-                                       "adapters/places/machine", "adapters/servers", "core/consensus"],
+                                       "adapters/places/machine", "adapters/questions", "adapters/servers",
+                                       "core/consensus"],
     "replay": SIM,
     "incident": SIM + ["replay"],
 }

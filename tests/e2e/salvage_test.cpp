@@ -341,8 +341,7 @@ TEST_F(LongSalvage, ThePluginReadsEachPodAndUploadsTheBestSource) {
     const fs::path home = cluster->layout().root();
     disk::write_bytes(dir / "kubectl", "#!/bin/sh\nexec python3 " QUORATE_E2E_SUPPORT
                                        "/kubectl_on_one_machine.py '" +
-                                           quorate_binary() + "' '" + cluster->etcd().string() +
-                                           "' '" + home.string() + "' \"$@\"\n");
+                                           quorate_binary() + "' '" + home.string() + "' \"$@\"\n");
     fs::permissions(dir / "kubectl", fs::perms::owner_all);
     fs::create_symlink(quorate_binary(), dir / "kubectl-quorate");
     const auto plugin = [&](Words words) {

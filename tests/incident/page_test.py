@@ -58,12 +58,15 @@ class Command(InFolder):
     def test_a_pod_that_does_not_answer_is_named_and_the_others_are_used(self):
         statefulset = {"metadata": {"name": "replica", "namespace": "n"}, "spec": {"replicas": 3, "selector": {"matchLabels": {"a": "b"}}}}
         pods = [{"metadata": {"name": f"replica-{i}"}, "status": {"phase": "Running"}} for i in range(3)]
+        for journal in JOURNALS.glob("*.journal"):
+            (self.folder / journal.stem).mkdir()
+            (self.folder / journal.stem / "journal").symlink_to(journal.resolve())
         kubectl = self.folder / "kubectl"
         kubectl.write_text(f"""#!/bin/sh
             case "$*" in
                 *'get statefulsets'*) echo '{json.dumps({"items": [statefulset]})}' ;;
                 *'get pods'*) echo '{json.dumps({"items": pods})}' ;;
-                *) cat '{JOURNALS}'/$(echo "$*" | grep -o 'replica-[0-9]').journal ;;
+                *) exec '{QUORATE}' answer --dir '{self.folder}' --replica $(echo "$*" | grep -o '[0-9]$') ;;
             esac""")
         kubectl.chmod(0o700)
         ran = subprocess.run(["kubectl-quorate", "report", "--namespace", "n", "--kubectl", kubectl], executable=QUORATE,

@@ -94,12 +94,14 @@ TEST_F(Kubectl, StatusExplainAndMembersDescribeALiveCluster) {
         EXPECT_TRUE(has(printed, replica)) << printed;
 
     // Only the last two lines of the log.
-    const std::string log = must_quorate({"log", "--replica", "2", "--last", "2"});
+    const std::string log = must_quorate({"log", "--replica", "q-2", "--last", "2"});
     EXPECT_EQ(std::count(log.begin(), log.end(), '\n'), 2) << log;
     EXPECT_EQ(log.rfind("{\"level\":", 0), 0U) << log;
     const Ran whose = quorate({"log"});
     EXPECT_EQ(whose.status, 2) << whose.err;
     EXPECT_TRUE(has(whose.err, "--replica: is required")) << whose.err;
+
+    EXPECT_EQ(must_quorate({"set-aside", "list"}), "nothing is set aside\n");
 
     // The plugin uses the verbs of a pod, which also show the whole cluster.
     cluster().await("a pod's own status to say steady", [&] {

@@ -38,8 +38,8 @@ void add_verbs(const quorate::cli::Verb& program) {
     add_log(program, directory_locator);
     add_journal_export(add_journal(program));
     add_replay(program);
-    add_recover_read(add_recover(program, directory_locator));
-    add_set_aside(program);
+    add_recover(program, directory_locator);
+    add_set_aside(program, directory_locator);
     add_backup(program);
     add_snapshot_also_of_any_etcd(program, directory_locator);
     const Verb restore = add_restore_with_kept_plan(program, directory_locator);
@@ -55,6 +55,7 @@ void add_verbs(const quorate::cli::Verb& program) {
     add_run(program);
     add_control_plane(program);
     add_relay(program, directory_locator);
+    add_answer(program);
     add_delete_stuck_pods(program);
     add_version(program);
 }

@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <iostream>
+#include <mutex>
 
 #include <nlohmann/json.hpp>
 #include "adapters/backup/manifest.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/json/text.hpp"
+#include "adapters/questions/downloads.hpp"
 #include "adapters/revisions/content.hpp"
 #include "adapters/status/merge.hpp"
 #include "adapters/status/word_for.hpp"
@@ -29,7 +31,8 @@ namespace fs = std::filesystem;
 class SalvageReader {
   public:
     SalvageReader(const Remote& target, const Restores& restores, ClusterRecord record)
-        : restores_(restores),
+        : target_(target),
+          restores_(restores),
           record_(std::move(record)),
           scratch_(scratch_path(workplace_of(target), "salvage")) {}
 
@@ -39,7 +42,7 @@ class SalvageReader {
     // `store`: of the cluster's backup; empty: it has none.
     Result<SalvagePlan> plan(Source backup, const std::string& store, const ClusterStatus& status) {
         QUORATE_TRY(make_directory(scratch_.path()));
-        const auto replicas = restores_.survey_volumes(record_, scratch_.path());
+        const auto replicas = survey_volumes();
         if (backup.place.empty()) backup.place = store;
         std::optional<Result<SurveyedBackup>> fetched;
         if (!backup.place.empty()) fetched = fetch_backup(backup, backup.place == store);
@@ -51,7 +54,8 @@ class SalvageReader {
         Source file{.place = backup_file(), .name = {}, .ancestry = backup_ancestry_};
         if (!source.replica) return file;
         file.place = scratch_ / "salvaged.db";
-        QUORATE_TRY(restores_.write_salvaged(record_, source, scratch_.path(), file.place));
+        const auto line = QUORATE_TRY(target_.line_to(*source.replica));
+        QUORATE_TRY(questions::download(*line, {survey(), source.name, source.digest}, file.place));
         const auto content = QUORATE_TRY(revisions::read_content(file.place));
         file.ancestry =
             with_parent({{record_.lineage, record_.epoch, record_.cluster_id},
@@ -63,6 +67,21 @@ class SalvageReader {
 
   private:
     fs::path backup_file() const { return scratch_ / "backup.db"; }
+    questions::Survey survey() const { return {record_.lineage, record_.epoch}; }
+
+    // Volumes on this machine are read one after the other, since their copies share one disk.
+    std::vector<SurveyedReplica> survey_volumes() const {
+        std::mutex this_machine;
+        const auto ask = [&](Ordinal replica) {
+            std::unique_lock turn(this_machine, std::defer_lock);
+            if (target_.is_here(replica)) turn.lock();
+            return target_.ask(replica, survey());
+        };
+        std::vector<SurveyedReplica> surveyed;
+        for (auto& [replica, answer] : ask_each<agent::VolumeSurvey>(target_.replicas(), ask))
+            surveyed.push_back({replica.ordinal, std::move(answer)});
+        return surveyed;
+    }
 
     Result<SurveyedBackup> fetch_backup(const Source& named, bool is_own_store) {
         Source source = QUORATE_TRY(restores_.reach(named));
@@ -79,6 +98,7 @@ class SalvageReader {
                               content.revision};
     }
 
+    const Remote& target_;
     const Restores& restores_;
     const ClusterRecord record_;
     const Scratch scratch_;

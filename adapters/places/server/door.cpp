@@ -2,17 +2,14 @@
 
 #include <algorithm>
 #include <charconv>
-#include <sstream>
 
 #include "adapters/api/client.hpp"
+#include "adapters/base/own_program.hpp"
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/config/owners_etcd.hpp"
 #include "adapters/etcd/url.hpp"
-#include "adapters/journal/export.hpp"
-#include "adapters/journal/journal.hpp"
 #include "adapters/places/machine/generations.hpp"
-#include "adapters/process/log_file.hpp"
 #include "adapters/status/ask.hpp"
 #include "adapters/status/status_json.hpp"
 #include "core/consensus/set_claim.hpp"
@@ -22,6 +19,8 @@ namespace quorate::servers {
 namespace {
 
 constexpr std::size_t door_threads = 4;
+// Questions have their own, so that a long one does not delay a status.
+constexpr std::size_t question_threads = 2;
 constexpr Span agent_patience = agent::request_patience + seconds(2);
 constexpr Span door_patience = minutes(1);
 // So a server is accepted for no longer than this after its certificate has expired.
@@ -39,13 +38,6 @@ std::uint64_t number_in(const std::string& text) {
     std::uint64_t number = 0;
     std::from_chars(text.data(), text.data() + text.size(), number);
     return number;
-}
-
-Result<std::string> exported_journal(const std::filesystem::path& folder) {
-    const auto source = QUORATE_TRY(journal::open_read_only(folder));
-    std::ostringstream bytes;
-    QUORATE_TRY(journal::export_to_stream(*source, bytes));
-    return std::move(bytes).str();
 }
 
 // As the answer to try_ports_path.
@@ -94,14 +86,6 @@ Result<std::string> answer_command(const machine::Layout& layout, Ordinal self,
     if (path == ping_path) return std::string();
     if (path == try_ports_path) return closed_port_of(body, options);
     if (path == client_url_path) return advertised_client_url(layout, self);
-    if (path == journal_path) return exported_journal(layout.journal(self));
-    if (path == etcd_log_path) {
-        const auto lines = QUORATE_TRY(process::last_lines(layout.etcd_log(self), number_in(body)));
-        std::string text;
-        for (const std::string& line : lines)
-            text += line + '\n';
-        return text;
-    }
     api::Client agent(layout.socket(self));
     if (path == status_path) return agent.status(agent::ask_deadline);
     if (path == recovery_plan_path) return agent.recover_plan(agent::ask_deadline);
@@ -191,6 +175,10 @@ Door::Door(Loop& loop, machine::Layout layout, const LocalServer& server, Replic
       replication_(replication),
       hooks_(std::move(hooks)),
       pem_(certificate_files(layout_, self_), peer::End::server),
+      lines_({own_program(), "answer", "--dir", layout_.root(), "--replica",
+              std::to_string(self_.value)}),
+      silence_timer_(loop),
+      question_tasks_(loop, question_threads),
       tasks_(loop, door_threads) {}
 
 Result<std::shared_ptr<ssl_ctx_st>> Door::tls() {
@@ -219,6 +207,9 @@ void Door::close() {
     port_.reset();
     socket_.reset();
     tasks_.stop();
+    silence_timer_.cancel();
+    question_tasks_.stop();
+    lines_.close_silent(Span{});
 }
 
 void Door::answer_here(const http::Call& call, const http::Respond& respond) {
@@ -241,12 +232,38 @@ void Door::answer(const http::Call& call, const http::Respond& respond) {
             return respond({400, "this is no batch of that server"});
         return respond(packet_page({replication_.receive(*batch, std::string(call.address))}));
     }
+    if (call.path == question_path) return answer_question(*caller, call, respond);
     // A removed server still has its certificate.
     if (const auto* state = replication_.state(); state && !state->servers.contains(*caller))
         return respond({403, "the calling server is not listed in this cluster"});
     tasks_.run([this, respond, path = std::string(call.path), body = std::string(call.body)] {
         const auto answer = answer_command(layout_, self_, options_, path, body);
         return std::function<void()>([respond, page = page_of(answer)] { respond(page); });
+    });
+}
+
+// A question can read all keys and delete set-aside data. So the caller must be listed also while
+// no majority has confirmed the list.
+void Door::answer_question(Ordinal caller, const http::Call& call, const http::Respond& respond) {
+    const auto state = replication_.view().state;
+    if (!state) return respond({503, "that server is starting"});
+    if (!state->servers.contains(caller))
+        return respond({403, "the calling server is not listed in this cluster"});
+    question_tasks_.run([this, respond, body = std::string(call.body)] {
+        return std::function<void()>([this, respond, page = page_of(lines_.respond(body))] {
+            respond(page);
+            close_lines_later();
+        });
+    });
+}
+
+// That of a killed command may hold a copy of the database.
+void Door::close_lines_later() {
+    silence_timer_.set(questions::OpenLines::silence_max + seconds(1), [this] {
+        question_tasks_.run([this] {
+            lines_.close_silent(questions::OpenLines::silence_max);
+            return std::function<void()>([] {});
+        });
     });
 }
 

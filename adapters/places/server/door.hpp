@@ -7,6 +7,7 @@
 #include <memory>
 
 #include "adapters/places/server/replication.hpp"
+#include "adapters/questions/door_line.hpp"
 #include "adapters/servers/token.hpp"
 #include "core/consensus/joining.hpp"
 
@@ -32,6 +33,8 @@ class Door {
     Result<std::shared_ptr<ssl_ctx_st>> tls();
     void answer_here(const http::Call& call, const http::Respond& respond);
     void answer(const http::Call& call, const http::Respond& respond);
+    void answer_question(Ordinal caller, const http::Call& call, const http::Respond& respond);
+    void close_lines_later();
     void answer_stranger(const http::Call& call, const http::Respond& respond);
     void check_applicant(const consensus::JoinRequest& request, const std::string& seen_at,
                          const Reply& reply);
@@ -48,6 +51,9 @@ class Door {
     peer::CurrentPem pem_;
     const peer::Judge judge_{is_server_of_cluster};
     std::shared_ptr<ssl_ctx_st> context_;
+    questions::OpenLines lines_;
+    Timer silence_timer_;
+    Tasks question_tasks_;
     Tasks tasks_;
     std::unique_ptr<http::Server> port_;
     std::unique_ptr<http::Server> socket_;

@@ -8,7 +8,7 @@ servers_tests = executable('servers',
   cpp_args: '-DQUORATE_SHIFTED_CLOCK="' + shifted_clock.full_path() + '"',
   link_depends: shifted_clock,
   link_with: e2e_support,
-  dependencies: [gtest_main_light, json, threads])
+  dependencies: [gtest_main_light, gmock, json, threads])
 
 foreach part : range(2)
   test('e2e-servers-@0@'.format(part), servers_tests, suite: 'e2e', args: '--gtest_filter=-Long*',

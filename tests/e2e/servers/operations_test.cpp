@@ -1,4 +1,5 @@
 // The commands of every place, run on servers, and real clients of servers.
+#include <gmock/gmock.h>
 #include <signal.h>
 
 #include <iterator>
@@ -39,6 +40,67 @@ TEST_F(OperatedServers, ReloadWithoutARestartOfEtcdAndChangeASettingTogether) {
     EXPECT_NE(arguments_of_etcd(at('a')).find("3221225472"), std::string::npos);
     EXPECT_NE(at('b').must({"explain", "--replica", "0"}).find("replica 0"), std::string::npos);
     expect_no_write_lost();
+}
+
+TEST_F(OperatedServers, ReadTheVolumesOfEachOtherAndNameOneThatIsOff) {
+    using testing::ContainsRegex;
+    using testing::HasSubstr;
+    form(2);
+    writer().stop();
+    const auto log_on_b = [&](Words words) {
+        words.insert(words.begin(), {"log", "--last", "100000"});
+        return at('b').must(words);
+    };
+    EXPECT_THAT(log_on_b({}), HasSubstr("replica-1/etcd"));
+    EXPECT_THAT(log_on_b({"--replica", "a"}), HasSubstr("replica-0/etcd"));
+
+    const fs::path kept = at('b').dir() / "replica-1/set-aside/20201121T074657Z-damaged";
+    fs::create_directories(kept / "member");
+    EXPECT_THAT(at('a').must({"set-aside", "list"}), ContainsRegex("\nb .* damaged "));
+    at('a').must({"set-aside", "purge", "--older-than", "7d"});
+    EXPECT_FALSE(fs::exists(kept));
+    EXPECT_EQ(at('a').must({"set-aside", "list"}), "nothing is set aside\n");
+
+    at('b').power_off();
+    const Ran listed = at('a').quorate({"set-aside", "list"});
+    EXPECT_EQ(listed.out, "nothing is set aside on server a\n");
+    expect_one_line(listed, 3, {"server b", "is not known"});
+}
+
+TEST_F(OperatedServers, SalvageTheBestCopyFromAnotherServer) {
+    form(2);
+    writer().stop();
+    const auto data = [&](char name) {
+        return at(name).layout().replica(Ordinal{name == 'a' ? 0U : 1U}) / "etcd/member";
+    };
+    const pid_t etcd = at('a').etcd_pid();
+    ::kill(etcd, SIGSTOP);
+    await("etcd to stand still", [&] { return test::stands_still(etcd); });
+    fs::copy_file(data('a') / "snap/db", dir() / "earlier.db");
+    ::kill(etcd, SIGCONT);
+    // The pages of the second key follow the commit of the first.
+    for (const std::string key : {"only-on-b", "a-later-key"}) {
+        await("a write", [&] { return etcdctl(at('b'), "put " + key + " kept").status == 0; });
+        await(key, [&] { return text_of(data('b') / "snap/db").find(key) != std::string::npos; });
+    }
+    for (const char name : std::string("ab"))
+        at(name).power_off();
+    fs::rename(dir() / "earlier.db", data('a') / "snap/db");
+    for (const char name : std::string("ab")) {
+        fs::remove_all(data(name) / "wal");
+        at(name).start();
+    }
+
+    Ran planned;
+    await("a plan", [&] {
+        planned = at('a').quorate({"recover", "plan", "--output", "json"});
+        return planned.status == 0;
+    });
+    const auto plan = nlohmann::json::parse(planned.out);
+    ASSERT_EQ(plan["chosen"], "replica-1/db") << plan;
+    at('a').must({"recover", "apply", "--token", plan["token"]});
+    await_steady("ab");
+    EXPECT_EQ(etcdctl(at('a'), "get only-on-b").out, "only-on-b\nkept\n");
 }
 
 // strace delays the syncs of the server and of all that it starts.

@@ -3,7 +3,7 @@
 
 It reads no further than a restore's upload, which it keeps in DIRECTORY/received and then refuses.
 
-usage: kubectl_on_one_machine.py QUORATE ETCD DIRECTORY KUBECTL-ARGUMENTS...
+usage: kubectl_on_one_machine.py QUORATE DIRECTORY KUBECTL-ARGUMENTS...
 """
 
 import json
@@ -12,7 +12,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-quorate, etcd, directory, verb, *words = sys.argv[1:]
+quorate, directory, verb, *words = sys.argv[1:]
 home = Path(directory)
 statefulset = {
     "metadata": {"name": "db", "namespace": "default", "uid": "1", "resourceVersion": "1"},
@@ -37,8 +37,8 @@ def execute(replica, command):
     if command[:2] == ["restore", "receive"]:
         (home / "received").write_bytes(sys.stdin.buffer.read())
         sys.exit("received")
-    if command[:2] == ["recover", "read"]:
-        os.execv(quorate, [quorate, *command, "--volume", str(home / f"replica-{replica}"), "--etcd", etcd])
+    if command[0] == "answer":
+        os.execv(quorate, [quorate, *command, "--dir", directory])
     if command[0] == "status":
         answers = json.loads(subprocess.check_output([quorate, *command, "--dir", directory]))
         print(json.dumps([one for one in answers if one["self"]["ordinal"] == replica]))

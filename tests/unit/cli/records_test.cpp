@@ -1,5 +1,5 @@
 // Which decisions `quorate explain` shows.
-#include "tools/quorate/print/records.hpp"
+#include "adapters/questions/records.hpp"
 
 #include <gmock/gmock.h>
 
@@ -8,7 +8,7 @@
 #include "core/wire/entry.hpp"
 #include "core/wire/event.hpp"
 
-namespace quorate::cli {
+namespace quorate::questions {
 namespace {
 
 using testing::ElementsAre;
@@ -24,7 +24,7 @@ class Records final : public journal::Source {
     void add_refusal(const std::string& detail) {
         add(CommandEnded{CommandId{all_.size()}, Refused{Refusal::not_possible, "no"}, {}}, detail);
     }
-    std::vector<std::uint64_t> shown(std::size_t count, Decisions which) const {
+    std::vector<std::uint64_t> shown(std::size_t count, DecisionKinds which) const {
         const auto decisions = last_decisions(*this, count, which);
         std::vector<std::uint64_t> events;
         for (const api::Explained& one : decisions.value())
@@ -56,23 +56,23 @@ TEST(Explain, RetriesDoNotPushTheirCauseOutOfSight) {
         records.add_refusal("one step");
         records.add_refusal("the other step");
     }
-    EXPECT_THAT(records.shown(5, Decisions::main), ElementsAre(1, 40, 41));
-    EXPECT_THAT(records.shown(5, Decisions::all), ElementsAre(37, 38, 39, 40, 41));
+    EXPECT_THAT(records.shown(5, DecisionKinds::main), ElementsAre(1, 40, 41));
+    EXPECT_THAT(records.shown(5, DecisionKinds::all), ElementsAre(37, 38, 39, 40, 41));
 }
 
 TEST(Explain, AFaultThatComesBackLaterIsShownAgain) {
     Records records;
     for (const char* detail : {"a crash", "a repair", "its end", "a crash"})
         records.add(EtcdExited{}, detail);
-    EXPECT_THAT(records.shown(5, Decisions::main), ElementsAre(1, 2, 3, 4));
+    EXPECT_THAT(records.shown(5, DecisionKinds::main), ElementsAre(1, 2, 3, 4));
 }
 
 TEST(Explain, RoutineStepsAreNoMainDecisions) {
     Records records;
     records.add(CommandEnded{CommandId{1}, Done{}, {}}, "routine");
     records.add_refusal("refused");
-    EXPECT_THAT(records.shown(5, Decisions::main), ElementsAre(2));
+    EXPECT_THAT(records.shown(5, DecisionKinds::main), ElementsAre(2));
 }
 
 }  // namespace
-}  // namespace quorate::cli
+}  // namespace quorate::questions

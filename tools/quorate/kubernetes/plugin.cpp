@@ -31,6 +31,7 @@ void add_verbs(const Verb& program) {
     add_report(program, kubectl_locator);
     add_log(program, kubectl_locator);
     add_recover(program, kubectl_locator);
+    add_set_aside(program, kubectl_locator);
     add_journal_download(add_journal(program), kubectl_locator);
     add_replay(program);
     add_policy(program);

@@ -4,6 +4,7 @@
 
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/migration/client_switch.hpp"
+#include "adapters/questions/records.hpp"
 #include "adapters/status/json_codec.hpp"
 #include "core/explain.hpp"
 #include "core/rules/migration_takeover.hpp"
@@ -38,15 +39,6 @@ std::string last_migration_step(const migration::MigrationState& state, Operatio
             if (run.request == request && !entry.record.rules.empty())
                 step = because_of(entry.record.rules.back());
     return step;
-}
-
-// What a migration's rules were told; empty: nothing but that the last task is done.
-std::string seen_by_migration(const migration::MigrationEntry& entry) {
-    const TaskEnded& ended = entry.record.ended;
-    std::string text = ended.outcome == TaskOutcome::failed ? "this step failed: " : "";
-    text += entry.detail;
-    if (ended.stop_requested) text += text.empty() ? "interrupted" : "; interrupted";
-    return text;
 }
 
 // Empty: this server may lack a newer claim.
@@ -200,31 +192,6 @@ nlohmann::json json_of(const std::optional<MigrationReport>& report) {
     return agent::encoded(report);
 }
 
-std::vector<api::Explained> migration_decisions(const migration::MigrationFiles& files) {
-    std::vector<api::Explained> decisions;
-    const auto state = files.read_state().value_or(std::nullopt);
-    if (!state) return decisions;
-    for (const migration::MigrationRun& run : state->runs)
-        for (const migration::MigrationEntry& entry : run.entries) {
-            api::Explained one;
-            one.at = entry.at;
-            one.is_main = true;
-            const std::string seen = seen_by_migration(entry);
-            one.observation = "migration from " + state->source.place + ": " +
-                              (!seen.empty()               ? seen
-                               : &entry == &run.entries[0] ? "a run begins"
-                                                           : "the last step is done");
-            for (const RuleId rule : entry.record.rules) {
-                one.rules.push_back(rule_name(rule));
-                one.reason.append(one.reason.empty() ? "" : "; ").append(because_of(rule));
-            }
-            // One line stands for all passes that follow each other.
-            if (decisions.empty() || decisions.back().rules != one.rules || !seen.empty())
-                decisions.push_back(std::move(one));
-        }
-    return decisions;
-}
-
 Result<void> replay_migration(const migration::MigrationFiles& files, bool quiet) {
     const auto state = QUORATE_TRY(with_cause(FailureCause::journal, files.read_state()));
     if (!state) return bad_input(files.folder().string() + ": no migration found");
@@ -236,7 +203,7 @@ Result<void> replay_migration(const migration::MigrationFiles& files, bool quiet
         std::vector<MigrationRecord> records;
         for (const migration::MigrationEntry& entry : run.entries) {
             const std::string at = "  " + utc_stamp_ms(entry.at) + "  ";
-            if (const std::string seen = seen_by_migration(entry); !seen.empty())
+            if (const std::string seen = questions::seen_by_migration(entry); !seen.empty())
                 text += at + seen + "\n";
             for (const RuleId rule : entry.record.rules)
                 text.append(at).append(because_of(rule)).append(" (" + rule_name(rule) + ")\n");

@@ -6,7 +6,6 @@
 #include <string>
 #include <vector>
 
-#include "adapters/api/explained.hpp"
 #include "adapters/machine/layout.hpp"
 #include "adapters/migration/state.hpp"
 #include "tools/cli/failure.hpp"
@@ -40,9 +39,6 @@ std::optional<MigrationReport> unfinished_migration(const machine::Layout& layou
 std::string next_steps(const MigrationReport& report);  // a line for each of its commands
 std::string render(const std::optional<MigrationReport>& report);
 nlohmann::json json_of(const std::optional<MigrationReport>& report);
-
-// Its journal, in the form of an agent's. The events have no numbers.
-std::vector<api::Explained> migration_decisions(const migration::MigrationFiles& files);
 
 // Prints its journal unless `quiet`. Fails if the rules now decide otherwise.
 Result<void> replay_migration(const migration::MigrationFiles& files, bool quiet);

@@ -2,53 +2,52 @@
 
 #include <algorithm>
 
-#include "adapters/base/files.hpp"
 #include "adapters/base/replica_name.hpp"
-#include "adapters/base/scratch.hpp"
 #include "adapters/base/warn.hpp"
+#include "adapters/questions/downloads.hpp"
+#include "adapters/questions/records.hpp"
 #include "tools/cli/wrap.hpp"
-#include "tools/quorate/remote/logs.hpp"
 #include "tools/quorate/verbs/whole_journal.hpp"
 
 namespace quorate::cli {
 namespace {
 
-Result<void> read_account(const std::filesystem::path& path, Accounts& into) {
-    const auto source = QUORATE_TRY(open_source(path));
-    const auto owner = parse_replica_name(source->owner());
-    if (!owner) return refused("is not the journal of a replica", path);
+// `place` names the journal in a failure.
+Result<void> read_account(const journal::Source& source, const std::string& place, Accounts& into) {
+    const auto owner = parse_replica_name(source.owner());
+    if (!owner) return refused("is not the journal of a replica", place);
     if (std::ranges::count(into.of_replicas, owner->ordinal, &incident::Account::replica) != 0)
         return refused("is a second journal of replica " + std::to_string(owner->ordinal.value),
-                       path);
-    const auto whole = WholeJournal::of(*source);
-    if (!whole) return refused(whole.error().what, path);
+                       place);
+    const auto whole = WholeJournal::of(source);
+    if (!whole) return refused(whole.error().what, place);
     const std::string damage =
         into.of_replicas.emplace_back(owner->ordinal, into.since).read(*whole);
     if (!damage.empty())
-        into.notes.push_back("The journal of " + source->owner() + " ends early: " + damage);
+        into.notes.push_back("The journal of " + source.owner() + " ends early: " + damage);
     return {};
+}
+
+Result<void> fetch_account(const Remote& target, const Replica& replica, Accounts& into) {
+    const auto line = QUORATE_TRY(target.line_to(replica.ordinal));
+    const auto source = QUORATE_TRY(questions::open_journal(*line, {into.since}));
+    return read_account(*source, replica.name, into);
 }
 
 }  // namespace
 
 void Accounts::read(const std::filesystem::path& journal) {
-    if (const auto done = read_account(journal, *this); !done)
-        notes.push_back("Left out: " + text_of(done.error()));
+    const auto source = questions::open_source(journal);
+    const Result<void> done =
+        source ? read_account(**source, journal, *this) : tl::unexpected(source.error());
+    if (!done) notes.push_back("Left out: " + text_of(done.error()));
 }
 
 void Accounts::fetch(const Remote& target, const std::vector<Replica>& replicas) {
-    const auto logs = target.logs();
-    name = logs->title();
-    const Scratch scratch(scratch_path(workplace_of(target), "report"));
-    // Journals on this machine need no copy, so they can be read on a full disk too.
-    const Result<void> made = make_directory(scratch.path());
-    for (const Replica& replica : replicas) {
-        const auto file =
-            logs->journal(replica.ordinal, scratch.path() / std::to_string(replica.ordinal.value));
-        const Result<void> done =
-            file ? read_account(*file, *this) : tl::unexpected(made ? file.error() : made.error());
-        if (!done) notes.push_back("Left out: " + replica.name + ": " + done.error().what);
-    }
+    name = target.title();
+    for (const Replica& replica : replicas)
+        if (const auto done = fetch_account(target, replica, *this); !done)
+            notes.push_back("Left out: " + replica.name + ": " + done.error().what);
 }
 
 incident::Incident Accounts::incident() const {

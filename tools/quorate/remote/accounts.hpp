@@ -20,7 +20,7 @@ struct Accounts {
 
     // A journal directory or an exported file.
     void read(const std::filesystem::path& journal);
-    // Those that are on other machines are copied here first.
+    // Asks each replica only for the part of its journal that `since` needs.
     void fetch(const Remote& target, const std::vector<Replica>& replicas);
 
     incident::Incident incident() const;

@@ -1,16 +1,10 @@
 #include "tools/quorate/remote/by_kubectl.hpp"
 
-#include <unistd.h>
-
 #include <algorithm>
-#include <cerrno>
 #include <ctime>
 #include <iostream>
 
 #include "adapters/base/cause_names.hpp"
-#include "adapters/base/file_writer.hpp"
-#include "adapters/base/files.hpp"
-#include "adapters/journal/export.hpp"
 #include "adapters/json/field.hpp"
 #include "adapters/json/text.hpp"
 #include "tools/quorate/checkup/growth.hpp"
@@ -21,7 +15,6 @@
 #include "tools/quorate/print/live.hpp"
 #include "tools/quorate/print/status_text.hpp"
 #include "tools/quorate/remote/forwarded_member.hpp"
-#include "tools/quorate/remote/logs.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -50,80 +43,12 @@ PolledStatus poll_status(kubectl::Cluster& cluster) {
     return polled;
 }
 
-std::vector<std::string> texts_in(const nlohmann::json& list) {
-    std::vector<std::string> texts;
-    for (const nlohmann::json& item : list)
-        if (item.is_string()) texts.push_back(item);
-    return texts;
-}
-
-// Reads the output of `quorate explain --output json`.
-ReplicaDecisions decisions_in(const std::string& text) {
-    ReplicaDecisions found;
-    for (const nlohmann::json& one : json_in(text))
-        if (one.contains("at_us"))
-            found.push_back({Ordinal{static_cast<std::uint32_t>(number_field(one, "/replica"))},
-                             {EventSeq{static_cast<std::uint64_t>(number_field(one, "/event"))},
-                              Instant{number_field(one, "/at_us")}, text_field(one, "/observation"),
-                              texts_in(field(one, "/rules")), text_field(one, "/reason"),
-                              texts_in(field(one, "/commands"))}});
-    return found;
-}
-
-class KubectlLogs final : public Logs {
-  public:
-    explicit KubectlLogs(const kubectl::Cluster& cluster) : cluster_(cluster) {}
-
-    std::string title() const override { return cluster_.space() + "/" + cluster_.name(); }
-
-    Result<std::vector<Reply<ReplicaDecisions>>> decisions(
-        const std::vector<Replica>& replicas, const DecisionQuery& query) const override {
-        kubectl::Words words{"quorate", "explain", "--output", "json"};
-        if (query.event) words.insert(words.end(), {"--event", std::to_string(*query.event)});
-        if (query.last) words.insert(words.end(), {"--last", std::to_string(*query.last)});
-        return ask_each<ReplicaDecisions>(
-            replicas, [&](Ordinal replica) -> Result<ReplicaDecisions> {
-                return decisions_in(QUORATE_TRY(cluster_.exec(cluster_.pod(replica), words)));
-            });
-    }
-
-    std::string causes_outside() const override {
-        const kubectl::Picture seen = whole_picture(cluster_);
-        return render_summary(seen.status, Colour::none) + render_findings(seen);
-    }
-
-    // A connection that breaks in the middle must leave no file that looks like a journal.
-    Result<std::filesystem::path> journal(Ordinal replica,
-                                          const std::filesystem::path& copy) const override {
-        const Scratch part(copy.string() + ".part-" + std::to_string(::getpid()));
-        const FileDescriptor out(create_private_file(part.path()));
-        if (out.get() < 0) return failed("create", errno, part.path());
-        const kubectl::Pod pod = cluster_.pod(replica);
-        QUORATE_TRY(cluster_.exec(pod, {"quorate", "journal", "export", kube::pod_journal_dir, "-"},
-                                  out.get()));
-        QUORATE_TRY(sync(part.path()));
-        if (const auto whole = journal::open_exported(part.path()); !whole)
-            return refused("the download is incomplete: " + whole.error().what + "; try again",
-                           pod.name);
-        QUORATE_TRY(move_durably(part.path(), copy));
-        return copy;
-    }
-
-    Result<std::string> etcd_log(Ordinal replica, std::uint32_t lines) const override {
-        return cluster_.exec(cluster_.pod(replica),
-                             {"quorate", "log", "--last", std::to_string(lines)});
-    }
-
-  private:
-    const kubectl::Cluster& cluster_;
-};
-
 }  // namespace
 
 std::vector<Replica> KubectlRemote::replicas() const {
     std::vector<Replica> all;
     for (const kubectl::Pod& pod : cluster_.pods())
-        all.push_back({pod.ordinal, pod.name});
+        all.push_back({pod.ordinal, pod.name, pod.name});
     return all;
 }
 
@@ -137,8 +62,7 @@ Result<ClusterStatus> KubectlRemote::status() {
 
 Result<void> KubectlRemote::print_status(const OutputFormat& format) {
     if (format.is_live) {
-        show_polled_status(cluster_.space() + "/" + cluster_.name(),
-                           [this] { return poll_status(cluster_); });
+        show_polled_status(title(), [this] { return poll_status(cluster_); });
         return {};
     }
     const kubectl::Picture seen = whole_picture(cluster_);
@@ -197,8 +121,13 @@ Result<ServingMember> KubectlRemote::member(MemberChoice) {
     return forwarded_member(cluster_, client_keys_->path());
 }
 
-std::unique_ptr<Logs> KubectlRemote::logs() const {
-    return std::make_unique<KubectlLogs>(cluster_);
+std::string KubectlRemote::causes_outside() const {
+    const kubectl::Picture seen = whole_picture(cluster_);
+    return render_summary(seen.status, Colour::none) + render_findings(seen);
+}
+
+Result<std::unique_ptr<questions::Line>> KubectlRemote::line_to(Ordinal replica) const {
+    return cluster_.line_to(cluster_.pod(replica));
 }
 
 agent::Prompt KubectlRemote::prompt() const {

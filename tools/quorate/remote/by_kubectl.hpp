@@ -13,6 +13,7 @@ class KubectlRemote final : public Remote {
     explicit KubectlRemote(kubectl::Cluster found) : cluster_(std::move(found)) {}
 
     std::string name() const override { return cluster_.name(); }
+    std::string title() const override { return cluster_.space() + "/" + cluster_.name(); }
     std::vector<Replica> replicas() const override;
     Span polling_pause(Span waited) const override;
     Result<ClusterStatus> status() override;
@@ -22,7 +23,8 @@ class KubectlRemote final : public Remote {
     Result<std::string> recovery_plan(Ordinal agent) const override;
     Result<void> approve_recovery(Ordinal agent, const std::string& token) const override;
     Result<ServingMember> member(MemberChoice choice) override;
-    std::unique_ptr<Logs> logs() const override;
+    std::string causes_outside() const override;
+    Result<std::unique_ptr<questions::Line>> line_to(Ordinal replica) const override;
     std::unique_ptr<Certificates> certificates() const override;
     Result<std::unique_ptr<CaStore>> ca_store(const std::string& verb) override;
     Result<std::unique_ptr<Clients>> clients(const std::string& verb) override;

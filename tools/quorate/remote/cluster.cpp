@@ -13,6 +13,7 @@
 #include "adapters/base/replica_name.hpp"
 #include "adapters/json/field.hpp"
 #include "adapters/json/text.hpp"
+#include "adapters/questions/program_line.hpp"
 #include "core/base/limits.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/kubernetes/unfinished_change.hpp"
@@ -145,9 +146,10 @@ Result<Cluster> Cluster::find(const CommonArguments& arguments, Among among) {
             return bare(arguments.name).starts_with(text_field(one, "/metadata/name") + "-");
         });
         const std::string there =
-            all.empty() ? where + " has none, or does not exist; choose another with --namespace"
-                        : "available: " + names_of(all) +
-                              (names_pod ? "; log and explain select a pod with --replica N" : "");
+            all.empty()
+                ? where + " has none, or does not exist; choose another with --namespace"
+                : "available: " + names_of(all) +
+                      (names_pod ? "; log and explain select a pod with --replica POD" : "");
         const std::string kind =
             among == Among::all ? "a StatefulSet: " : "a Quorate StatefulSet: ";
         return bad_input(arguments.name.empty() ? "specify " + kind + there
@@ -223,6 +225,25 @@ tl::unexpected<Failure> no_answer(const std::string& why, const Pod& pod) {
     return from_cluster(unavailable(why, pod.name).value());
 }
 
+Result<void> check_runs_quorate(const Pod& pod) {
+    if (const std::string trouble = trouble_of(pod.object); !trouble.empty())
+        return no_answer(trouble, pod);
+    if (text_field(pod.object, "/spec/containers/0/name") == "etcd")
+        return no_answer("it has the former chart's etcd, and no agent yet", pod);
+    return {};
+}
+
+// `quorate answer` puts every failure of a question into its reply. So if it ends as for bad input,
+// the image does not have that verb.
+Failure why_line_ended(const std::string& errors, const std::string& pod) {
+    const auto code = exit_in(errors);
+    if (!code || cause_of_exit_code(*code) != FailureCause::input)
+        return from_cluster(failure_in(errors, pod)).value();
+    return {FailureKind::refused,
+            "its release of Quorate does not know this question; use the same release as the pods",
+            pod, FailureCause::unsupported};
+}
+
 }  // namespace
 
 // --- Calls ---------------------------------------------------------------------------------------
@@ -257,14 +278,19 @@ Words Cluster::exec_words(const Pod& pod, const Words& command, bool reads) cons
 
 Result<std::string> Cluster::exec(const Pod& pod, const Words& command, int out,
                                   std::optional<Span> deadline) const {
-    if (const std::string trouble = trouble_of(pod.object); !trouble.empty())
-        return no_answer(trouble, pod);
-    if (text_field(pod.object, "/spec/containers/0/name") == "etcd")
-        return no_answer("it has the former chart's etcd, and no agent yet", pod);
+    QUORATE_TRY(check_runs_quorate(pod));
     Words words = exec_words(pod, command, false);
     words.insert(words.begin(), kubectl_.begin(), kubectl_.end());
     return output_of(kubectl::run({.command = words, .out = out}, deadline.value_or(timeout_)),
                      pod.name);
+}
+
+Result<std::unique_ptr<questions::Line>> Cluster::line_to(const Pod& pod) const {
+    QUORATE_TRY(check_runs_quorate(pod));
+    const Words answer{"quorate", "answer", "--replica", std::to_string(pod.ordinal.value)};
+    return QUORATE_TRY(questions::ProgramLine::start(
+        {exec_command(pod, answer), timeout_, environment_of_kubectl(),
+         [name = pod.name](const std::string& errors) { return why_line_ended(errors, name); }}));
 }
 
 Failure Cluster::become(const Pod& pod, const Words& command) const {

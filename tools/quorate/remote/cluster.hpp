@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "adapters/questions/line.hpp"
 #include "core/base/ids.hpp"
 #include "tools/cli/command_line.hpp"
 #include "tools/quorate/remote/child.hpp"
@@ -73,6 +74,8 @@ class Cluster {
     // given. `deadline`: instead of the timeout of each call.
     Result<std::string> exec(const Pod& pod, const Words& command, int out = -1,
                              std::optional<Span> deadline = {}) const;
+    // To `quorate answer` in the agent's container.
+    Result<std::unique_ptr<questions::Line>> line_to(const Pod& pod) const;
     // Becomes the `kubectl exec` of it, which passes on all output and the exit code. Returns only
     // when that is not possible.
     Failure become(const Pod& pod, const Words& command) const;

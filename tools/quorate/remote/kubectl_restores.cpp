@@ -1,8 +1,5 @@
-// KubectlRemote::restores(). A pod's volume is read and written by `quorate recover read` and
-// `quorate restore receive` in that pod. No plan is kept, so `apply` repeats the plan's options.
-#include <fcntl.h>
-
-#include <cerrno>
+// KubectlRemote::restores(). A pod's volume is written by `quorate restore receive` in that pod. No
+// plan is kept, so `apply` repeats the plan's options.
 #include <fstream>
 
 #include "adapters/backup/manifest.hpp"
@@ -23,7 +20,6 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr Span upload_deadline = hours(1);
-constexpr Span volume_read_deadline = hours(1);  // copies each database several times
 
 Result<void> pack_file(const fs::path& from, const fs::path& to) {
     std::ifstream in(from, std::ios::binary);
@@ -36,12 +32,6 @@ Result<void> pack_file(const fs::path& from, const fs::path& to) {
     }
     QUORATE_TRY(packer.finish());
     return out->finish_unsynced();
-}
-
-kubectl::Words volume_read_command(const ClusterRecord& record) {
-    kubectl::Words words{"quorate", "recover", "read", "--lineage", record.lineage.value};
-    words.insert(words.end(), {"--epoch", std::to_string(record.epoch.value)});
-    return words;
 }
 
 class KubectlRestores final : public Restores {
@@ -107,31 +97,6 @@ class KubectlRestores final : public Restores {
         // `restore receive` refuses nothing else.
         if (failure.cause == FailureCause::refusal) failure.cause = FailureCause::needs_consent;
         return tl::unexpected(failure);
-    }
-
-    std::vector<SurveyedReplica> survey_volumes(const ClusterRecord& record,
-                                                const fs::path&) const override {
-        const auto survey = [&](Ordinal replica) -> Result<agent::VolumeSurvey> {
-            const std::string text = QUORATE_TRY(cluster_.exec(
-                cluster_.pod(replica), volume_read_command(record), -1, volume_read_deadline));
-            return agent::survey_in(json_in(text));
-        };
-        std::vector<SurveyedReplica> surveyed;
-        for (auto& [replica, answer] : ask_each<agent::VolumeSurvey>(remote_.replicas(), survey))
-            surveyed.push_back({replica.ordinal, std::move(answer)});
-        return surveyed;
-    }
-
-    // The restore checks the snapshot's checksum, so a stream that ends early is noticed.
-    Result<void> write_salvaged(const ClusterRecord& record, const SourceDetails& source,
-                                const fs::path&, const fs::path& to) const override {
-        const FileDescriptor out(::open(to.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
-        if (out.get() < 0) return failed("create", errno, to);
-        kubectl::Words words = volume_read_command(record);
-        words.insert(words.end(), {"--source", source.name, "--digest", source.digest});
-        QUORATE_TRY(
-            cluster_.exec(cluster_.pod(*source.replica), words, out.get(), volume_read_deadline));
-        return {};
     }
 
   private:

@@ -12,7 +12,6 @@
 #include "adapters/json/text.hpp"
 #include "adapters/machine/desired.hpp"
 #include "adapters/places/machine/backup_setup.hpp"
-#include "adapters/process/log_file.hpp"
 #include "adapters/status/status_json.hpp"
 #include "tools/quorate/checkup/growth.hpp"
 #include "tools/quorate/home.hpp"
@@ -20,7 +19,6 @@
 #include "tools/quorate/print/live.hpp"
 #include "tools/quorate/print/output.hpp"
 #include "tools/quorate/print/status_text.hpp"
-#include "tools/quorate/remote/logs.hpp"
 #include "tools/quorate/remote/machine.hpp"
 #include "tools/quorate/remote/pod.hpp"
 
@@ -53,55 +51,6 @@ Result<void> show_live_view(LocalRemote& remote) {
     return {};
 }
 
-// Reading the files does not disturb an agent, and reaches back further than its memory.
-class LocalLogs final : public Logs {
-  public:
-    explicit LocalLogs(const LocalRemote& remote) : remote_(remote) {}
-
-    std::string title() const override { return remote_.layout().root().filename(); }
-
-    Result<std::vector<Reply<ReplicaDecisions>>> decisions(
-        const std::vector<Replica>& replicas, const DecisionQuery& query) const override {
-        if (replicas.empty())
-            return refused("no replica has a journal yet", remote_.layout().root());
-        auto replies = ask_each<ReplicaDecisions>(
-            replicas, [&](Ordinal replica) { return decisions_of(replica, query); });
-        if (!any_answered(replies)) return tl::unexpected(replies.back().answer.error());
-        return replies;
-    }
-
-    Result<std::filesystem::path> journal(Ordinal replica,
-                                          const std::filesystem::path&) const override {
-        return remote_.journal_folder(replica);
-    }
-
-    Result<std::string> etcd_log(Ordinal replica, std::uint32_t lines) const override {
-        const std::filesystem::path file = remote_.etcd_log_file(replica);
-        if (!present(file))
-            return refused("there is no log: etcd has not been started on this volume yet; " +
-                               remote_.command("explain") + " shows why",
-                           file);
-        const auto last = QUORATE_TRY(process::last_lines(file, lines));
-        std::string text;
-        for (const std::string& line : last)
-            text += line + '\n';
-        return text;
-    }
-
-  private:
-    Result<ReplicaDecisions> decisions_of(Ordinal replica, const DecisionQuery& query) const {
-        auto found = QUORATE_TRY(read_decisions(remote_.journal_folder(replica), replica, query));
-        // Replica 0 gets the data of a migration.
-        if (replica == Ordinal{0} && !query.event)
-            for (api::Explained& step :
-                 migration_decisions(migration::MigrationFiles(remote_.migration_folder())))
-                found.push_back({replica, std::move(step)});
-        return found;
-    }
-
-    const LocalRemote& remote_;
-};
-
 class DirectoryLocator final : public Locator {
   public:
     explicit DirectoryLocator(std::string dir) : dir_(std::move(dir)) {}
@@ -115,6 +64,7 @@ class DirectoryLocator final : public Locator {
                         "directory of a cluster that remembers this store and its credentials")
             .show_default();
     }
+    void add_options_beside_names(const Verb& verb) override { add_options(verb); }
     void add_format(const Verb& verb, OutputFormat& format, Formats formats) const override {
         if (formats == Formats::of_status)
             verb.add_flag("-v,--verbose", format.is_verbose, "also show ids and the last decision");
@@ -129,6 +79,7 @@ class DirectoryLocator final : public Locator {
                 .excludes({"--output", "--own", "--verbose"});
     }
 
+    std::string directory() const override { return dir_; }
     Result<std::unique_ptr<Remote>> find() const override {
         QUORATE_TRY(must_be_home(home_at(dir_)));
         return std::unique_ptr<Remote>(local_remote(dir_));
@@ -153,21 +104,6 @@ class DirectoryLocator final : public Locator {
 };
 
 }  // namespace
-
-Result<ReplicaDecisions> read_decisions(const std::filesystem::path& journal, Ordinal replica,
-                                        const DecisionQuery& query) {
-    const auto source = QUORATE_TRY(open_source(journal));
-    const Ordinal owner = replica_of(*source).value_or(replica);
-    if (query.event) {
-        api::Explained decision = QUORATE_TRY(decision_at(*source, EventSeq{*query.event}));
-        return ReplicaDecisions{{owner, std::move(decision)}};
-    }
-    auto last = QUORATE_TRY(last_decisions(*source, query.count(), query.which()));
-    ReplicaDecisions found;
-    for (api::Explained& decision : last)
-        found.push_back({owner, std::move(decision)});
-    return found;
-}
 
 Result<void> LocalRemote::check_running() const {
     QUORATE_TRY(must_run(layout_));
@@ -220,7 +156,9 @@ Result<void> LocalRemote::approve_recovery(Ordinal agent, const std::string& tok
     return {};
 }
 
-std::unique_ptr<Logs> LocalRemote::logs() const { return std::make_unique<LocalLogs>(*this); }
+Result<std::unique_ptr<questions::Line>> LocalRemote::line_to(Ordinal replica) const {
+    return std::make_unique<questions::Answerer>(files_of(replica));
+}
 
 std::unique_ptr<LocalRemote> local_remote(const std::string& dir) {
     const machine::Layout layout = home_at(dir);

@@ -3,7 +3,7 @@
 // (server.hpp) or of this pod (pod.hpp).
 #pragma once
 
-#include "adapters/status/agent_status.hpp"
+#include "adapters/questions/answerer.hpp"
 #include "tools/quorate/remote/target.hpp"
 
 namespace quorate::cli {
@@ -13,15 +13,13 @@ class LocalRemote : public Remote {
     explicit LocalRemote(machine::Layout layout) : layout_(std::move(layout)) {}
 
     const machine::Layout& layout() const { return layout_; }
-    virtual std::filesystem::path journal_folder(Ordinal replica) const = 0;
-    virtual std::filesystem::path etcd_log_file(Ordinal replica) const = 0;
+    virtual questions::ReplicaFiles files_of(Ordinal replica) const = 0;  // if it is here
     virtual std::filesystem::path migration_folder() const = 0;  // of migration::MigrationFiles
     // Tests the backup's store with the cluster's credentials, which a person's shell may lack.
     virtual std::string command_to_check_store(const std::string& store) const = 0;
-    // Deletes these folders of set-aside data, and returns the others, newest first.
-    virtual Result<std::vector<agent::KeptFolder>> purge_set_aside(
-        Ordinal replica, const std::vector<std::filesystem::path>& folders) const = 0;
 
+    std::string title() const override { return layout_.root().filename(); }
+    bool is_here(Ordinal) const override { return true; }
     Result<void> check_running() const final;
     Span polling_pause(Span waited) const final;
     Result<void> print_status(const OutputFormat& format) final;
@@ -30,7 +28,7 @@ class LocalRemote : public Remote {
     Result<std::string> cancel(Ordinal agent, OperationId operation) const override;
     Result<std::string> recovery_plan(Ordinal agent) const override;
     Result<void> approve_recovery(Ordinal agent, const std::string& token) const override;
-    std::unique_ptr<Logs> logs() const override;
+    Result<std::unique_ptr<questions::Line>> line_to(Ordinal replica) const override;
 
   private:
     machine::Layout layout_;

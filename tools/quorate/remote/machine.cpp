@@ -3,7 +3,7 @@
 #include "adapters/base/files.hpp"
 #include "adapters/pki/clients.hpp"
 #include "adapters/pki/pki.hpp"
-#include "adapters/status/status.hpp"
+#include "adapters/places/machine/generations.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/remote/certificates.hpp"
 #include "tools/quorate/remote/member.hpp"
@@ -61,25 +61,25 @@ class CaDirectory final : public CaStore {
 
 }  // namespace
 
-std::filesystem::path MachineRemote::journal_folder(Ordinal replica) const {
-    return layout().journal(replica);
+questions::ReplicaFiles MachineRemote::files_of(Ordinal replica) const {
+    const auto etcd = [home = layout(), replica]() -> Result<std::string> {
+        const machine::Setup setup = QUORATE_TRY(kept_setup(home));
+        return etcd_of(setup, replica).string();
+    };
+    return {.replica = replica,
+            .volume = {layout().replica(replica)},
+            .journal = layout().journal(replica),
+            .etcd_log = layout().etcd_log(replica),
+            .workplace = layout().root(),
+            // Replica 0 gets the data of a migration.
+            .migration = replica == Ordinal{0} ? migration_folder() : "",
+            .etcd = etcd};
 }
 
 std::filesystem::path MachineRemote::migration_folder() const { return layout().cluster(); }
 
-std::filesystem::path MachineRemote::etcd_log_file(Ordinal replica) const {
-    return layout().etcd_log(replica);
-}
-
 std::string MachineRemote::command_to_check_store(const std::string& store) const {
     return "quorate snapshot check " + as_word(store) + in_dir(layout());
-}
-
-// Works without an agent, which may be unable to run on a full disk.
-Result<std::vector<agent::KeptFolder>> MachineRemote::purge_set_aside(
-    Ordinal replica, const std::vector<std::filesystem::path>& folders) const {
-    if (!present(layout().replica(replica))) return std::vector<agent::KeptFolder>();
-    return agent::kept_after_purge({layout().replica(replica)}, folders);
 }
 
 std::vector<AgentStatus> MachineRemote::ask_agents() { return ask_status(layout()); }

@@ -9,19 +9,14 @@ class MachineRemote : public LocalRemote {
   public:
     using LocalRemote::LocalRemote;
 
-    // Whether the volume of this replica is in the directory.
-    virtual bool is_here(Ordinal) const { return true; }
     virtual std::vector<AgentStatus> ask_agents();  // those that answer
     virtual Result<void> change_shared_files(const machine::FileChange& change) const {
         return change(layout());
     }
 
-    std::filesystem::path journal_folder(Ordinal replica) const override;
-    std::filesystem::path etcd_log_file(Ordinal replica) const override;
+    questions::ReplicaFiles files_of(Ordinal replica) const override;
     std::filesystem::path migration_folder() const override;
     std::string command_to_check_store(const std::string& store) const override;
-    Result<std::vector<agent::KeptFolder>> purge_set_aside(
-        Ordinal replica, const std::vector<std::filesystem::path>& folders) const override;
 
     std::string name() const override;
     agent::Prompt prompt() const override;

@@ -105,36 +105,7 @@ class MachineRestores final : public Restores {
         return {};
     }
 
-    // One after the other, since the copies share one disk.
-    std::vector<SurveyedReplica> survey_volumes(const ClusterRecord& record,
-                                                const fs::path& scratch) const override {
-        std::vector<SurveyedReplica> surveyed;
-        for (const Replica& replica : remote_.replicas()) {
-            const auto volume = volume_of(replica.ordinal, record, scratch);
-            surveyed.push_back({replica.ordinal,
-                                volume ? survey_volume(*volume) : tl::unexpected(volume.error())});
-        }
-        return surveyed;
-    }
-
-    Result<void> write_salvaged(const ClusterRecord& record, const SourceDetails& source,
-                                const fs::path& scratch, const fs::path& to) const override {
-        const agent::SurveyedVolume volume =
-            QUORATE_TRY(volume_of(*source.replica, record, scratch));
-        return write_source(volume, source.name, source.digest, to);
-    }
-
   private:
-    Result<agent::SurveyedVolume> volume_of(Ordinal replica, const ClusterRecord& record,
-                                            const fs::path& scratch) const {
-        if (!remote_.is_here(replica))
-            return unavailable("is on another server; run this command there too, and compare", "");
-        const process::EtcdBinary etcd =
-            QUORATE_TRY(process::find_etcd(etcd_of(setup_, replica).string()));
-        return agent::SurveyedVolume{
-            {layout_.replica(replica)}, record.lineage, record.epoch, etcd, scratch / "replay"};
-    }
-
     const MachineRemote& remote_;
     const machine::Layout& layout_;
     const machine::Setup setup_;

@@ -5,6 +5,7 @@
 
 #include "adapters/base/files.hpp"
 #include "adapters/base/replica_name.hpp"
+#include "adapters/config/vcluster/config.hpp"
 #include "adapters/http/client.hpp"
 #include "adapters/kube/pod_paths.hpp"
 #include "adapters/places/pod/adoption.hpp"
@@ -17,8 +18,6 @@
 
 namespace quorate::cli {
 namespace {
-
-constexpr Span purge_deadline = minutes(5);  // large files take their time to be deleted
 
 std::optional<AgentStatus> status_page(const std::string& host) {
     return agent::status_in(
@@ -45,18 +44,22 @@ class PodCertificates final : public LocalCertificates {
 
 }  // namespace
 
-std::filesystem::path PodRemote::journal_folder(Ordinal) const { return kube::pod_journal_dir; }
+questions::ReplicaFiles PodRemote::files_of(Ordinal replica) const {
+    const auto etcd = []() -> Result<std::string> {
+        return QUORATE_TRY(vcluster::read_config("/etc/quorate/vcluster.yaml")).etcd;
+    };
+    const disk::Volume volume{kube::pod_data_dir};
+    return {.replica = replica,
+            .volume = volume,
+            .journal = kube::pod_journal_dir,
+            .etcd_log = kube::pod_etcd_log,
+            // The volume is the only place in a pod that has room for a database.
+            .workplace = disk::workplace(volume),
+            .migration = migration_folder(),
+            .etcd = etcd};
+}
 
 std::filesystem::path PodRemote::migration_folder() const { return kube::pod_data_dir; }
-
-std::filesystem::path PodRemote::etcd_log_file(Ordinal) const { return kube::pod_etcd_log; }
-
-Result<std::vector<agent::KeptFolder>> PodRemote::purge_set_aside(
-    Ordinal replica, const std::vector<std::filesystem::path>& folders) const {
-    const std::string kept =
-        QUORATE_TRY(api::Client(layout().socket(replica)).set_aside(folders, purge_deadline));
-    return agent::kept_folders_in(kept);
-}
 
 // Most next steps need kubectl, and it prints what a command in a pod reports.
 agent::Prompt PodRemote::prompt() const {
@@ -78,9 +81,10 @@ std::string PodRemote::command_to_check_store(const std::string&) const {
 // The backup's pod has no replica.
 std::vector<Replica> PodRemote::replicas() const {
     const std::string text = read_file(layout().pod()).value_or(std::nullopt).value_or("");
-    const auto own = parse_replica_name(text.substr(0, text.find('\n')));
+    const std::string pod = text.substr(0, text.find('\n'));
+    const auto own = parse_replica_name(pod);
     if (!own) return {};
-    return {{own->ordinal, "replica " + std::to_string(own->ordinal.value)}};
+    return {{own->ordinal, "replica " + std::to_string(own->ordinal.value), pod}};
 }
 
 Result<ClusterStatus> PodRemote::status() {

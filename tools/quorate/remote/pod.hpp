@@ -11,17 +11,14 @@ class PodRemote final : public LocalRemote {
   public:
     using LocalRemote::LocalRemote;
 
-    std::filesystem::path journal_folder(Ordinal replica) const override;
-    std::filesystem::path etcd_log_file(Ordinal replica) const override;
+    questions::ReplicaFiles files_of(Ordinal replica) const override;
     std::filesystem::path migration_folder() const override;
     std::string command_to_check_store(const std::string& store) const override;
-    Result<std::vector<agent::KeptFolder>> purge_set_aside(
-        Ordinal replica, const std::vector<std::filesystem::path>& folders) const override;
 
     std::string name() const override { return "this pod"; }
     agent::Prompt prompt() const override;
     std::vector<Replica> replicas() const override;
-    bool reaches_all_replicas() const override { return false; }
+    std::string how_to_reach_others() const override { return "use kubectl quorate"; }
     Result<ClusterStatus> status() override;
     Result<ServingMember> member(MemberChoice choice) override;
     std::unique_ptr<Certificates> certificates() const override;

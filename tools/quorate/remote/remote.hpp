@@ -1,7 +1,8 @@
 // A cluster as a command sees it, wherever it runs: on this machine (machine.hpp), around this pod
 // (pod.hpp), or behind kubectl (by_kubectl.hpp). A verb that is written against a Remote works in
-// all of them. What only some verbs need is in parts of its own: logs.hpp, certificates.hpp,
-// restores.hpp and tools/quorate/clients/clients.hpp.
+// all of them. It reads the volume of a replica with ask() (adapters/questions/questions.hpp). What
+// only some verbs need is in parts of its own: certificates.hpp, restores.hpp and
+// tools/quorate/clients/clients.hpp.
 //
 //     const auto target = QUORATE_TRY(find_remote(arguments, Needs::agents));
 //     const ClusterStatus status = QUORATE_TRY(target->status());
@@ -15,6 +16,7 @@
 #include <vector>
 
 #include "adapters/base/result.hpp"
+#include "adapters/questions/line.hpp"
 #include "adapters/status/prompt.hpp"
 #include "tools/cli/failure.hpp"
 #include "tools/quorate/remote/agents.hpp"
@@ -28,13 +30,13 @@ namespace quorate::cli {
 class CaStore;
 class Certificates;
 class Clients;
-class Logs;
 class Restores;
 using backup::ServingMember;
 
 struct Replica {
     Ordinal ordinal;
-    std::string name;  // for people: "replica 1", or the name of its pod
+    std::string name;       // for people: "server b", the name of its pod, or "replica 1"
+    std::string host = {};  // the name of its server or pod alone; empty: it has none
 };
 
 enum class MemberChoice {
@@ -54,9 +56,13 @@ class Remote {
     virtual ~Remote() = default;
 
     virtual std::string name() const = 0;
+    virtual std::string title() const = 0;  // the cluster's name in a report
     // Those that can be reached from here.
     virtual std::vector<Replica> replicas() const = 0;
-    virtual bool reaches_all_replicas() const { return true; }
+    // The next step to reach the others. Empty: replicas() has all.
+    virtual std::string how_to_reach_others() const { return {}; }
+    // Whether the volume of this replica is on this machine.
+    virtual bool is_here(Ordinal) const { return false; }
     // Unavailable: nothing starts the agents any more, so it is useless to wait for them.
     virtual Result<void> check_running() const { return {}; }
     // Refused: files that this user writes would lock the cluster's owner out.
@@ -73,6 +79,17 @@ class Remote {
     // The command that cancels an unfinished migration. Empty: there is none.
     virtual std::string command_to_cancel_migration() const { return {}; }
 
+    // Lines about causes that no journal has. May be empty.
+    virtual std::string causes_outside() const { return {}; }
+
+    // It must not outlive this object. Several threads may call, each for its own replica.
+    virtual Result<std::unique_ptr<questions::Line>> line_to(Ordinal replica) const = 0;
+    template <class Question>
+    Result<typename Question::Answer> ask(Ordinal replica, const Question& question) const {
+        const auto line = QUORATE_TRY(line_to(replica));
+        return questions::ask(*line, question);
+    }
+
     // Hands a request (adapters/status/status_json.hpp) or a cancellation to one agent. Returns its
     // refusal; empty: the record has it.
     virtual Result<std::string> request(Ordinal agent, const std::string& operation) const = 0;
@@ -87,7 +104,6 @@ class Remote {
 
     // These must not outlive this object either. Refused: this user may not change the cluster, or
     // not from here; the message names where to run `verb` instead.
-    virtual std::unique_ptr<Logs> logs() const = 0;
     virtual std::unique_ptr<Certificates> certificates() const = 0;
     virtual Result<std::unique_ptr<CaStore>> ca_store(const std::string& verb) = 0;
     virtual Result<std::unique_ptr<Clients>> clients(const std::string& verb) = 0;
@@ -108,6 +124,9 @@ class Remote {
 // For copies of a database: the cluster's own folder, or else $TMPDIR, which is often small.
 std::filesystem::path workplace_of(const Remote& target);
 
+// The failure of a question, with the name of the replica before its place.
+tl::unexpected<Failure> failure_on(const Replica& replica, Failure failure);
+
 template <class Answer>
 struct Reply {
     Replica replica;
@@ -125,6 +144,14 @@ std::vector<Reply<Answer>> ask_each(const std::vector<Replica>& replicas,
     for (std::size_t i = 0; i < replicas.size(); ++i)
         replies.push_back({replicas[i], asked[i].get()});
     return replies;
+}
+
+template <class Question>
+std::vector<Reply<typename Question::Answer>> ask_each(const Remote& target,
+                                                       const std::vector<Replica>& replicas,
+                                                       const Question& question) {
+    return ask_each<typename Question::Answer>(
+        replicas, [&](Ordinal replica) { return target.ask(replica, question); });
 }
 
 template <class Answer>

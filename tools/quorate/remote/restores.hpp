@@ -1,6 +1,5 @@
 // The part of a Remote that a restore and a salvage need before the agents take over: it reads the
-// backup and the volumes, and puts the chosen data on the volume of one replica. It changes none of
-// etcd's data.
+// backup, and puts the chosen data on the volume of one replica. It changes none of etcd's data.
 #pragma once
 
 #include <filesystem>
@@ -11,7 +10,6 @@
 #include "tools/quorate/remote/remote.hpp"
 #include "tools/quorate/restore/partial.hpp"
 #include "tools/quorate/restore/preview.hpp"
-#include "tools/quorate/salvage_plan.hpp"
 
 namespace quorate::cli {
 
@@ -55,13 +53,6 @@ class Restores {
     // is kept, it must be a plain snapshot in a file. Fails as fetch() and agent::check_source().
     virtual Result<void> upload(const UploadPlace& place, OperationId id,
                                 const RestorePlan& plan) const = 0;
-
-    // As survey_volume() and write_source(). `scratch`: a folder on this machine for copies.
-    virtual std::vector<SurveyedReplica> survey_volumes(
-        const ClusterRecord& record, const std::filesystem::path& scratch) const = 0;
-    virtual Result<void> write_salvaged(const ClusterRecord& record, const SourceDetails& source,
-                                        const std::filesystem::path& scratch,
-                                        const std::filesystem::path& to) const = 0;
 };
 
 }  // namespace quorate::cli

@@ -3,64 +3,18 @@
 
 #include <algorithm>
 
-#include "adapters/base/scratch.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/config/owners_etcd.hpp"
 #include "adapters/pki/pki.hpp"
+#include "adapters/places/server/directory.hpp"
 #include "adapters/places/server/shared_files.hpp"
+#include "adapters/questions/door_line.hpp"
 #include "core/consensus/give_up.hpp"
 #include "core/rules/checkup/checkup.hpp"
-#include "tools/quorate/remote/logs.hpp"
+#include "tools/quorate/home.hpp"
 
 namespace quorate::cli {
 namespace {
-
-constexpr Span download_deadline = minutes(5);
-// Journals are limited by a setting, whose default is 64 MiB.
-constexpr std::size_t download_size_max = std::size_t{1} << 30;
-
-class ServerLogs final : public Logs {
-  public:
-    ServerLogs(const ServerRemote& remote, std::unique_ptr<Logs> local)
-        : remote_(remote), local_(std::move(local)) {}
-
-    std::string title() const override { return cluster_name(remote_.layout()); }
-
-    Result<std::vector<Reply<ReplicaDecisions>>> decisions(
-        const std::vector<Replica>& replicas, const DecisionQuery& query) const override {
-        const Scratch copies(scratch_path(workplace_of(remote_), "journals"));
-        // On a full disk the own journal can still be read.
-        static_cast<void>(make_directory(copies.path()).has_value());
-        return ask_each<ReplicaDecisions>(
-            replicas, [&](Ordinal replica) -> Result<ReplicaDecisions> {
-                const auto copy = copies.path() / std::to_string(replica.value);
-                return read_decisions(QUORATE_TRY(journal(replica, copy)), replica, query);
-            });
-    }
-
-    Result<std::filesystem::path> journal(Ordinal replica,
-                                          const std::filesystem::path& copy) const override {
-        if (remote_.is_here(replica)) return local_->journal(replica, copy);
-        const std::string bytes = QUORATE_TRY(download(replica, servers::journal_path, ""));
-        QUORATE_TRY(replace_file(copy, bytes));
-        return copy;
-    }
-
-    Result<std::string> etcd_log(Ordinal replica, std::uint32_t lines) const override {
-        if (remote_.is_here(replica)) return local_->etcd_log(replica, lines);
-        return download(replica, servers::etcd_log_path, std::to_string(lines));
-    }
-
-  private:
-    // The first call finds out soon that a server is off.
-    Result<std::string> download(Ordinal replica, std::string_view path, std::string body) const {
-        QUORATE_TRY(remote_.post(replica, servers::ping_path, "", ask_deadline));
-        return remote_.post(replica, path, std::move(body), download_deadline, download_size_max);
-    }
-
-    const ServerRemote& remote_;
-    const std::unique_ptr<Logs> local_;
-};
 
 bool is_reached(const consensus::ServerView& view, Ordinal replica) {
     return std::ranges::count(view.answering, replica) > 0;
@@ -252,11 +206,26 @@ Result<void> ServerRemote::change_shared_files(const machine::FileChange& change
 
 std::vector<Replica> ServerRemote::replicas() const {
     const auto view = servers::ask_view(layout());
-    if (!view || !view->state) return {{local_.self.replica, "server " + local_.options.name}};
+    if (!view || !view->state)
+        return {{local_.self.replica, "server " + local_.options.name, local_.options.name}};
     std::vector<Replica> all;
     for (const auto& [replica, server] : view->state->servers)
-        all.push_back({replica, "server " + server.name});
+        all.push_back({replica, "server " + server.name, server.name});
     return all;
+}
+
+std::string ServerRemote::how_to_reach_others() const {
+    if (const auto view = servers::ask_view(layout()); view && view->state) return {};
+    return "run this on another server, or start this one with " + start_command(layout());
+}
+
+std::string ServerRemote::title() const { return cluster_name(layout()); }
+
+questions::ReplicaFiles ServerRemote::files_of(Ordinal replica) const {
+    questions::ReplicaFiles files = MachineRemote::files_of(replica);
+    files.migration = migration_folder();
+    files.former_servers = servers::former_servers(layout());
+    return files;
 }
 
 Result<std::string> ServerRemote::post(Ordinal replica, std::string_view path, std::string body,
@@ -379,8 +348,17 @@ Result<void> ServerRemote::approve_recovery(Ordinal agent, const std::string& to
     return {};
 }
 
-std::unique_ptr<Logs> ServerRemote::logs() const {
-    return std::make_unique<ServerLogs>(*this, MachineRemote::logs());
+Result<std::unique_ptr<questions::Line>> ServerRemote::line_to(Ordinal replica) const {
+    if (is_here(replica)) return MachineRemote::line_to(replica);
+    // This finds out soon that a server is off.
+    QUORATE_TRY(
+        with_cause(FailureCause::unreachable, post(replica, servers::ping_path, "", ask_deadline)));
+    // A door refuses only a path that it does not know.
+    return std::make_unique<questions::DoorLine>([this, replica](std::string body, Span deadline) {
+        return with_cause_by_kind(FailureCause::unsupported, FailureCause::unreachable,
+                                  post(replica, servers::question_path, std::move(body), deadline,
+                                       questions::reply_size_max));
+    });
 }
 
 }  // namespace quorate::cli

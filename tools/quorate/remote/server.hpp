@@ -15,17 +15,20 @@ class ServerRemote final : public MachineRemote {
     explicit ServerRemote(const machine::Layout& layout);
 
     bool is_here(Ordinal replica) const override { return replica == local_.self.replica; }
+    questions::ReplicaFiles files_of(Ordinal replica) const override;
     std::vector<AgentStatus> ask_agents() override;
     Result<void> change_shared_files(const machine::FileChange& change) const override;
 
+    std::string title() const override;
     // Only this one while its server does not run.
     std::vector<Replica> replicas() const override;
+    std::string how_to_reach_others() const override;
     Result<ClusterStatus> status() override;
     Result<std::string> request(Ordinal agent, const std::string& operation) const override;
     Result<std::string> cancel(Ordinal agent, OperationId operation) const override;
     Result<std::string> recovery_plan(Ordinal agent) const override;
     Result<void> approve_recovery(Ordinal agent, const std::string& token) const override;
-    std::unique_ptr<Logs> logs() const override;
+    Result<std::unique_ptr<questions::Line>> line_to(Ordinal replica) const override;
 
     // Calls the other servers, and says why those of `lost` must not be given up, with the next
     // step.

@@ -8,8 +8,8 @@
 
 namespace quorate::cli {
 
-void TargetArguments::add_replica(const Verb& verb, const std::string& help) {
-    verb.add_option("--replica", replica, help).in_range(0U, limits::replicas_max - 1);
+Option TargetArguments::add_replica(const Verb& verb, const std::string& help) {
+    return verb.add_option("--replica", replica, help);
 }
 
 void TargetArguments::add_format(const Verb& verb, Formats formats) {
@@ -20,16 +20,38 @@ Result<std::unique_ptr<Remote>> find_remote(const TargetArguments& arguments, Ne
     auto target = QUORATE_TRY(arguments.locator->find());
     if (needs == Needs::agents) QUORATE_TRY(target->check_running());
     if (!arguments.replica || !chosen_replicas(*target, arguments).empty()) return target;
-    return bad_input("--replica: " + target->name() + " has no replica " +
-                     std::to_string(*arguments.replica) +
-                     (target->reaches_all_replicas() ? "" : "; use kubectl quorate"));
+    std::string step = target->how_to_reach_others();
+    if (step.empty() && !target->replicas().empty())
+        step = "it has " + words_for(target->replicas());
+    return bad_input("--replica: " + target->name() + " has no replica " + *arguments.replica +
+                     (step.empty() ? "" : "; " + step));
 }
 
+// Next steps name a replica by its number, so a server whose name is a number comes second.
 std::vector<Replica> chosen_replicas(const Remote& target, const TargetArguments& arguments) {
     std::vector<Replica> replicas = target.replicas();
-    if (const auto& only = arguments.replica)
-        std::erase_if(replicas, [&](const Replica& one) { return one.ordinal.value != *only; });
+    if (!arguments.replica) return replicas;
+    for (const Replica& one : replicas)
+        if (std::to_string(one.ordinal.value) == *arguments.replica) return {one};
+    std::erase_if(replicas, [&](const Replica& one) { return one.host != *arguments.replica; });
     return replicas;
+}
+
+std::string word_for_replica(const Replica& replica) {
+    return replica.host.empty() ? std::to_string(replica.ordinal.value) : replica.host;
+}
+
+std::string words_for(const std::vector<Replica>& replicas) {
+    std::string text;
+    for (const Replica& one : replicas)
+        text += (text.empty() ? "" : ", ") + word_for_replica(one);
+    return text;
+}
+
+tl::unexpected<Failure> failure_on(const Replica& replica, Failure failure) {
+    const bool names_more = !failure.where.empty() && failure.where != replica.name;
+    failure.where = replica.name + (names_more ? ": " + failure.where : "");
+    return tl::unexpected(std::move(failure));
 }
 
 std::filesystem::path workplace_of(const Remote& target) {

@@ -32,10 +32,14 @@ class Locator {
     virtual void add_options(const Verb& verb) = 0;
     // The same for a verb whose subject is a store or a file, and which may need no cluster.
     virtual void add_options_beside_paths(const Verb& verb) = 0;
+    // The same for a verb that takes a list of names of its own.
+    virtual void add_options_beside_names(const Verb& verb) { add_options_beside_paths(verb); }
     virtual void add_format(const Verb& verb, OutputFormat& format, Formats formats) const = 0;
     // Before add_options(): the default of --request-timeout, where there is that option.
     virtual void set_call_timeout(const char* /*duration*/) {}
 
+    // The one that the options name, also if it holds no cluster. Empty: they name none.
+    virtual std::string directory() const { return {}; }
     virtual Result<std::unique_ptr<Remote>> find() const = 0;
     // The settings of the cluster's backup, if `store` is its store or empty; otherwise only that
     // store. Fails if neither names a store.
@@ -50,10 +54,10 @@ struct TargetArguments {
     explicit TargetArguments(NewLocator new_locator) : locator(new_locator()) {}
 
     std::shared_ptr<Locator> locator;
-    std::optional<std::uint32_t> replica;
+    std::optional<std::string> replica;  // its number, or the name of its server or pod
     OutputFormat format;
 
-    void add_replica(const Verb& verb, const std::string& help);
+    Option add_replica(const Verb& verb, const std::string& help);
     void add_format(const Verb& verb, Formats formats = Formats::of_results);
 };
 
@@ -61,8 +65,15 @@ enum class Needs { files, agents };
 // Also checks that the cluster has the replica of --replica.
 Result<std::unique_ptr<Remote>> find_remote(const TargetArguments& arguments, Needs needs);
 
+// For a verb that reads whole journals, of up to 64 MiB each.
+inline constexpr const char* journal_call_timeout = "5m";
+
 // The one that --replica names, or else all.
 std::vector<Replica> chosen_replicas(const Remote& target, const TargetArguments& arguments);
+
+// As --replica takes them: "b", and "a, b, c".
+std::string word_for_replica(const Replica& replica);
+std::string words_for(const std::vector<Replica>& replicas);
 
 // Prints JSON or YAML when that was requested. False: the caller prints text for people.
 bool printed(const OutputFormat& format, const nlohmann::json& json);

@@ -6,23 +6,26 @@
 #include <nlohmann/json.hpp>
 
 #include "adapters/clock/clock.hpp"
+#include "adapters/questions/records.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/cli/wrap.hpp"
 #include "tools/quorate/print/live_frame.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/print/terminal.hpp"
 #include "tools/quorate/remote/accounts.hpp"
-#include "tools/quorate/remote/logs.hpp"
 #include "tools/quorate/remote/target.hpp"
 
 namespace quorate::cli {
 namespace {
 
+using questions::ReplicaDecision;
+using questions::ReplicaDecisions;
+
 struct ExplainArguments : TargetArguments {
     using TargetArguments::TargetArguments;
 
     std::string journal;
-    DecisionQuery query;
+    questions::Decisions query;
     Duration period;  // of --since
     std::optional<Instant> since;
 };
@@ -42,7 +45,7 @@ bool print_events(const incident::Incident& incident, const ReplicaDecisions& de
 // for which `read` adds the journals. False: they were printed for a program.
 bool print_decisions(ReplicaDecisions all, const ExplainArguments& arguments,
                      const std::function<void(Accounts&)>& read) {
-    const DecisionQuery& query = arguments.query;
+    const questions::Decisions& query = arguments.query;
     std::ranges::stable_sort(all, {}, [](const ReplicaDecision& one) { return one.decision.at; });
     std::erase_if(all, [&](const auto& one) { return one.decision.at < arguments.since; });
     const bool has_earlier = all.size() >= query.count() && !arguments.since;
@@ -78,8 +81,9 @@ bool print_decisions(ReplicaDecisions all, const ExplainArguments& arguments,
 }
 
 Result<void> explain_journal(const ExplainArguments& arguments) {
-    const auto decisions = QUORATE_TRY(with_cause(
-        FailureCause::journal, read_decisions(arguments.journal, Ordinal{}, arguments.query)));
+    const auto decisions = QUORATE_TRY(
+        with_cause(FailureCause::journal,
+                   questions::read_decisions(arguments.journal, Ordinal{}, arguments.query)));
     print_decisions(decisions, arguments, [&](Accounts& accounts) {
         accounts.name = arguments.journal;
         accounts.read(arguments.journal);
@@ -91,15 +95,21 @@ Result<void> explain(ExplainArguments arguments) {
     if (arguments.period.is_given()) arguments.since = clock::wall() - arguments.period;
     if (!arguments.journal.empty()) return explain_journal(arguments);
     const auto target = QUORATE_TRY(find_remote(arguments, Needs::files));
-    const DecisionQuery& query = arguments.query;
+    const questions::Decisions& query = arguments.query;
     const std::vector<Replica> replicas = chosen_replicas(*target, arguments);
     if (query.event && replicas.size() != 1)
         return bad_input(
             "--event: every replica numbers its own events; select a replica with --replica");
-    const auto logs = target->logs();
-    const auto replies =
-        QUORATE_TRY(with_cause(query.event ? FailureCause::input : FailureCause::journal,
-                               logs->decisions(replicas, query)));
+    const auto replies = ask_each(*target, replicas, query);
+    // Only a host knows of causes when no journal can be read.
+    if (!any_answered(replies) && (query.event || target->causes_outside().empty())) {
+        if (replies.empty())
+            return failure_of(FailureCause::journal, "no replica has a journal yet",
+                              target->name());
+        for (std::size_t i = 0; i + 1 < replies.size(); ++i)
+            warn(text_of(failure_on(replies[i].replica, replies[i].answer.error()).value()));
+        return failure_on(replies.back().replica, replies.back().answer.error());
+    }
     ReplicaDecisions all;
     std::vector<Replica> answered;
     for (const auto& [replica, answer] : replies) {
@@ -109,7 +119,7 @@ Result<void> explain(ExplainArguments arguments) {
     }
     const auto fetch = [&](Accounts& accounts) { accounts.fetch(*target, answered); };
     if (print_decisions(std::move(all), arguments, fetch) && !query.event)
-        std::cout << logs->causes_outside() << std::flush;
+        std::cout << target->causes_outside() << std::flush;
     for (const auto& [replica, answer] : replies)
         if (!answer)
             warn("the journal of " + replica.name + " could not be read: " + answer.error().what);
@@ -129,7 +139,7 @@ Verb add_explain_verb(const Verb& program, const std::shared_ptr<ExplainArgument
     verb.add_flag("-v,--verbose", arguments->format.is_verbose,
                   "show the last 40 main decisions, with their reasons and rules");
     arguments->locator->add_options(verb);
-    arguments->add_replica(verb, "show only this replica");
+    arguments->add_replica(verb, "show only this server, pod or replica number");
     verb.runs([arguments] { return explain(*arguments); });
     return verb;
 }

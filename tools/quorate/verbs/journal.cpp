@@ -3,10 +3,10 @@
 #include <iostream>
 
 #include "adapters/journal/export.hpp"
+#include "adapters/questions/downloads.hpp"
+#include "adapters/questions/records.hpp"
 #include "tools/cli/printable.hpp"
-#include "tools/quorate/print/records.hpp"
 #include "tools/quorate/print/render.hpp"
-#include "tools/quorate/remote/logs.hpp"
 #include "tools/quorate/remote/target.hpp"
 #include "tools/quorate/user/named_files.hpp"
 
@@ -32,10 +32,10 @@ std::string extent_of(const journal::Source& source) {
 }
 
 Result<void> list_records(const JournalArguments& arguments) {
-    const auto source = QUORATE_TRY(open_source(arguments.path));
-    const Ordinal replica = replica_of(*source).value_or(Ordinal{});
+    const auto source = QUORATE_TRY(questions::open_source(arguments.path));
+    const Ordinal replica = questions::replica_of(*source).value_or(Ordinal{});
     const EventSeq from = std::max(EventSeq{arguments.from}, source->first());
-    auto read = for_each_record(*source, from, [&](const api::Explained& record) {
+    auto read = questions::for_each_record(*source, from, [&](const api::Explained& record) {
         std::cout << render_line(record, replica) << "\n";
     });
     std::cout << std::flush;
@@ -43,7 +43,7 @@ Result<void> list_records(const JournalArguments& arguments) {
 }
 
 Result<void> export_to(const JournalArguments& arguments) {
-    const auto source = QUORATE_TRY(open_source(arguments.path));
+    const auto source = QUORATE_TRY(questions::open_source(arguments.path));
     if (arguments.file == "-") {
         std::ostream file(unfiltered(std::cout));
         auto done = journal::export_to_stream(*source, file, EventSeq{arguments.from});
@@ -61,19 +61,21 @@ Result<void> export_to(const JournalArguments& arguments) {
 
 // Checks checksums, order and chain. `quorate replay` also checks the decisions.
 Result<void> verify_records(const JournalArguments& arguments) {
-    const auto source = QUORATE_TRY(open_source(arguments.path));
-    QUORATE_TRY(with_cause(FailureCause::journal,
-                           for_each_record(*source, source->first(), [](const auto&) {})));
+    const auto source = QUORATE_TRY(questions::open_source(arguments.path));
+    QUORATE_TRY(
+        with_cause(FailureCause::journal,
+                   questions::for_each_record(*source, source->first(), [](const auto&) {})));
     std::cout << extent_of(*source) << ", all intact" << std::endl;
     return {};
 }
 
 // Returns a line that says what the file holds.
-Result<std::string> download_journal(const Logs& logs, const Replica& replica,
+Result<std::string> download_journal(const Remote& target, const Replica& replica,
                                      const std::filesystem::path& directory) {
-    const auto file =
-        QUORATE_TRY(logs.journal(replica.ordinal, directory / (replica.name + ".journal")));
-    const auto source = QUORATE_TRY(open_source(file));
+    const std::filesystem::path file = directory / (replica.name + ".journal");
+    const auto line = QUORATE_TRY(target.line_to(replica.ordinal));
+    const auto source = QUORATE_TRY(questions::open_journal(*line, {}));
+    QUORATE_TRY(journal::export_to_file(*source, file));
     return file.string() + ": records " + journal::number(source->first()) + " to " +
            journal::number(source->last());
 }
@@ -88,11 +90,11 @@ Result<void> download_journals(const DownloadArguments& arguments) {
         return bad_input("there are no pods; start them with " + target->command("resume"));
     std::size_t fetched = 0;
     for (const Replica& replica : replicas) {
-        if (const auto line = download_journal(*target->logs(), replica, arguments.directory)) {
+        if (const auto line = download_journal(*target, replica, arguments.directory)) {
             ++fetched;
             std::cout << *line << std::endl;
         } else {
-            warn(text_of(line.error()));
+            warn(text_of(failure_on(replica, line.error()).value()));
         }
     }
     if (fetched == 0) return failure_of(FailureCause::unreachable, "no journal was fetched");
@@ -136,9 +138,9 @@ void add_journal_download(const Verb& journal, NewLocator new_locator) {
     auto arguments = std::make_shared<DownloadArguments>(new_locator);
     const Verb verb = journal.add_verb(
         "export", "saves each replica's journal as POD.journal, for quorate replay on any machine");
-    arguments->locator->set_call_timeout(journal_download_timeout);
+    arguments->locator->set_call_timeout(journal_call_timeout);
     arguments->locator->add_options(verb);
-    arguments->add_replica(verb, "fetch only the journal of this replica");
+    arguments->add_replica(verb, "fetch only the journal of this pod or replica number");
     verb.add_option("--to", arguments->directory, "the directory to write to").show_default();
     verb.runs([arguments] { return download_journals(*arguments); });
 }

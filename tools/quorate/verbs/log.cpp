@@ -2,7 +2,7 @@
 // they include earlier runs of etcd and are there when none runs.
 #include <iostream>
 
-#include "tools/quorate/remote/logs.hpp"
+#include "adapters/questions/questions.hpp"
 #include "tools/quorate/remote/target.hpp"
 
 namespace quorate::cli {
@@ -18,12 +18,21 @@ struct LogArguments : TargetArguments {
 
 Result<void> log(const LogArguments& arguments) {
     const auto target = QUORATE_TRY(find_remote(arguments, Needs::files));
-    const std::vector<Replica> replicas = chosen_replicas(*target, arguments);
+    std::vector<Replica> replicas = chosen_replicas(*target, arguments);
+    const std::string all = words_for(replicas);
+    if (replicas.size() > 1)
+        std::erase_if(replicas, [&](const Replica& one) { return !target->is_here(one.ordinal); });
     if (replicas.size() != 1)
-        return bad_input("--replica: is required; each replica has its own log");
-    const auto text =
-        QUORATE_TRY(target->logs()->etcd_log(replicas.front().ordinal, arguments.last));
-    std::cout << text << std::flush;
+        return bad_input("--replica: is required; each replica has its own log" +
+                         (all.empty() ? "" : "; choose one of " + all));
+    const Replica& replica = replicas.front();
+    auto text = target->ask(replica.ordinal, questions::EtcdLog{arguments.last});
+    if (!text) return failure_on(replica, text.error());
+    if (!*text)
+        return refused("there is no log: etcd has not been started on this volume yet; " +
+                           target->command("explain") + " shows why",
+                       replica.name);
+    std::cout << **text << std::flush;
     return {};
 }
 
@@ -35,8 +44,7 @@ void add_log(const Verb& program, NewLocator new_locator) {
     verb.add_option("--last", arguments->last, "number of lines to show")
         .in_range(1U, log_lines_max)
         .show_default();
-    arguments->add_replica(verb,
-                           "replica number; optional in a pod, or if there is only one replica");
+    arguments->add_replica(verb, "server, pod or replica number; default: the one on this machine");
     arguments->locator->add_options(verb);
     verb.runs([arguments] { return log(*arguments); });
 }

@@ -60,7 +60,9 @@ Result<void> relay_plan(const Result<std::string>& plan) {
 // A refusal is an answer, so it goes to stdout, where it cannot be taken for an error of kubectl.
 Result<void> relay(const RelayArguments& arguments) {
     const auto target = QUORATE_TRY(find_remote(arguments, Needs::agents));
-    const Ordinal agent{*arguments.replica};
+    const std::vector<Replica> chosen = chosen_replicas(*target, arguments);
+    if (chosen.empty()) return bad_input("--replica: was removed meanwhile");
+    const Ordinal agent = chosen.front().ordinal;
     if (arguments.asks_for_plan) return relay_plan(target->recovery_plan(agent));
     const auto refusal = QUORATE_TRY(
         from_cluster(arguments.id == 0 ? target->request(agent, arguments.request)
@@ -81,7 +83,7 @@ void add_abort(const Verb& program, NewLocator new_locator) {
 void add_relay(const Verb& program, NewLocator new_locator) {
     auto arguments = std::make_shared<RelayArguments>(new_locator);
     const Verb verb = program.add_verb("relay", "passes a request of kubectl quorate to an agent");
-    verb.add_option("--replica", arguments->replica, "the agent to ask").required();
+    arguments->add_replica(verb, "the agent to ask").required();
     verb.add_option("--request", arguments->request, "the operation, as JSON");
     verb.add_option("--cancel", arguments->id, "id of the operation to cancel")
         .excludes({"--request"});

@@ -173,7 +173,7 @@ Result<void> plan(const RecoverArguments& arguments) {
     if (any_answered(replies))
         return failure_of(FailureCause::other, "the agent's plan cannot be read");
     if (std::ranges::any_of(replies, finds_no_survivor)) {
-        if (target->reaches_all_replicas()) return print_salvage_plan(*target, arguments);
+        if (target->how_to_reach_others().empty()) return print_salvage_plan(*target, arguments);
         return failure_of(
             FailureCause::refusal,
             "no replica has reported a usable volume; to see what can be salvaged from "
@@ -204,7 +204,7 @@ Result<void> apply(const RecoverArguments& arguments) {
 
 }  // namespace
 
-Verb add_recover(const Verb& program, NewLocator new_locator) {
+void add_recover(const Verb& program, NewLocator new_locator) {
     auto arguments = std::make_shared<RecoverArguments>(new_locator);
     const Verb verb = program.add_verb("recover", "rebuilds a cluster that lost its quorum");
     const Verb planned =
@@ -230,7 +230,6 @@ Verb add_recover(const Verb& program, NewLocator new_locator) {
                     "how long to watch; the agents go on after that")
         .show_default();
     applied.runs([arguments] { return apply(*arguments); });
-    return verb;
 }
 
 }  // namespace quorate::cli

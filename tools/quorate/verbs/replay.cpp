@@ -4,10 +4,10 @@
 
 #include <iostream>
 
+#include "adapters/questions/records.hpp"
 #include "replay/timeline.hpp"
 #include "tools/cli/commit.hpp"
 #include "tools/quorate/migration/report.hpp"
-#include "tools/quorate/print/records.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 #include "tools/quorate/verbs/whole_journal.hpp"
 
@@ -18,7 +18,7 @@ Result<void> replay_journal(const std::string& path, bool quiet) {
     const std::filesystem::path file = path;
     if (const migration::MigrationFiles files(file.parent_path()); files.state() == file)
         return replay_migration(files, quiet);
-    const auto source = QUORATE_TRY(open_source(path));
+    const auto source = QUORATE_TRY(questions::open_source(path));
     const auto whole = QUORATE_TRY(with_cause(FailureCause::journal, WholeJournal::of(*source)));
     const replay::Verdict verdict = replay::replay(whole, release());
     if (!quiet) std::cout << replay::render(whole);

@@ -5,15 +5,14 @@
 
 #include "adapters/base/files.hpp"
 #include "adapters/clock/clock.hpp"
+#include "adapters/questions/records.hpp"
 #include "replay/timeline.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/home.hpp"
-#include "tools/quorate/migration/report.hpp"
 #include "tools/quorate/print/terminal.hpp"
 #include "tools/quorate/remote/accounts.hpp"
 #include "tools/quorate/remote/local.hpp"
-#include "tools/quorate/remote/logs.hpp"
 #include "tools/quorate/remote/target.hpp"
 #include "tools/quorate/user/named_files.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
@@ -41,7 +40,7 @@ std::vector<fs::path> journals_at(const std::string& path) {
     const auto cluster = local_remote(path);
     std::vector<fs::path> found;
     for (const Replica& replica : cluster->replicas())
-        if (const fs::path folder = cluster->journal_folder(replica.ordinal); present(folder))
+        if (const fs::path folder = cluster->files_of(replica.ordinal).journal; present(folder))
             found.push_back(folder);
     if (!found.empty()) return found;
     for (const std::string& name : names_in(path).value_or(std::vector<std::string>()))
@@ -62,7 +61,8 @@ Result<void> read_local_accounts(const ReportArguments& arguments, ReportSources
         std::string& name = into.accounts.name;
         name += (name.empty() ? "" : ", ") + home_at(path).root().filename().string();
         const migration::MigrationFiles files(local_remote(path)->migration_folder());
-        std::ranges::move(migration_decisions(files), std::back_inserter(into.migration));
+        std::ranges::move(questions::migration_decisions(files),
+                          std::back_inserter(into.migration));
         for (const fs::path& one : journals_at(path))
             into.accounts.read(one);
     }
@@ -148,7 +148,7 @@ Verb add_report_verb(const Verb& program, ReportArguments& arguments) {
 void add_report(const Verb& program, NewLocator new_locator) {
     auto arguments = std::make_shared<ReportArguments>();
     arguments->locator = new_locator();
-    arguments->locator->set_call_timeout(journal_download_timeout);
+    arguments->locator->set_call_timeout(journal_call_timeout);
     const Verb verb = add_report_verb(program, *arguments);
     arguments->locator->add_options(verb);
     verb.runs([arguments] { return write_incident(*arguments, fetch_accounts); });

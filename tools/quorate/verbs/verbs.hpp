@@ -27,7 +27,8 @@ void add_snapshot_also_of_any_etcd(const Verb& program, NewLocator new_locator);
 // The `apply` of the first repeats the options of `plan`; that of the second needs only the token.
 void add_restore(const Verb& program, NewLocator new_locator);
 Verb add_restore_with_kept_plan(const Verb& program, NewLocator new_locator);
-Verb add_recover(const Verb& program, NewLocator new_locator);
+void add_recover(const Verb& program, NewLocator new_locator);
+void add_set_aside(const Verb& program, NewLocator new_locator);
 // The caller adds one kind of `export`: of a journal on this machine, or of a cluster's journals.
 Verb add_journal(const Verb& program);
 void add_journal_export(const Verb& journal);
@@ -46,7 +47,6 @@ void add_adopt(const Verb& program);
 void add_token(const Verb& program);
 void add_down(const Verb& program);
 void add_scale(const Verb& program);
-void add_set_aside(const Verb& program);
 void add_backup_follow(const Verb& backup);
 void add_backup_pod_verbs(const Verb& backup);  // below `backup`
 void add_backup(const Verb& program);
@@ -67,12 +67,12 @@ inline constexpr const char* set_with_helm =
     "--set quorate.settings.KEY=VALUE; for a larger quota, run kubectl quorate resize --storage "
     "SIZE, or set --quota-backend-bytes in controlPlane.backingStore.etcd.embedded.extraArgs";
 
-// Programs call these: `quorate up`, the chart, or kubectl quorate.
+// Programs call these: `quorate up`, a server, the chart, or kubectl quorate.
 void add_run(const Verb& program);
 void add_control_plane(const Verb& program);
 void add_delete_stuck_pods(const Verb& program);
 void add_relay(const Verb& program, NewLocator new_locator);
-void add_recover_read(const Verb& recover);
+void add_answer(const Verb& program);
 void add_restore_receive(const Verb& restore);
 
 }  // namespace quorate::cli

@@ -1,0 +1,165 @@
+#include "adapters/questions/answerer.hpp"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <istream>
+#include <ostream>
+
+#include "adapters/base/files.hpp"
+#include "adapters/json/field.hpp"
+#include "adapters/json/reader.hpp"
+#include "adapters/json/text.hpp"
+#include "adapters/process/log_file.hpp"
+#include "adapters/questions/json_fields.hpp"
+#include "adapters/questions/records.hpp"
+#include "adapters/status/status.hpp"
+
+namespace quorate::questions {
+namespace {
+
+constexpr const char* salvaged_file = "salvaged.db";
+
+template <std::size_t index = 0>
+Result<Question> question_in(const nlohmann::json& request) {
+    const std::string name = text_field(request, "/question");
+    if constexpr (index == std::variant_size_v<Question>) {
+        return failure_of(FailureCause::unsupported,
+                          "its release of Quorate does not know the question \"" + name +
+                              "\"; use the same release on both sides");
+    } else {
+        using Asked = std::variant_alternative_t<index, Question>;
+        if (name != Asked::name) return question_in<index + 1>(request);
+        return Question(agent::decoded<Asked>(field(request, "/arguments")));
+    }
+}
+
+template <class Answer>
+std::string reply_with(const Result<Answer>& answer) {
+    if (!answer) return questions::reply_with(answer.error());
+    return "{\"answer\":" + json_line(agent::encoded(*answer)) + "}";
+}
+
+tl::unexpected<Failure> not_asked_before(const char* question) {
+    return refused(std::string("the question \"") + question + "\" must come first", "");
+}
+
+}  // namespace
+
+Result<std::string> Answerer::call(const std::string& request, Span) {
+    const auto question = question_in(parse_json(request, request_size_max));
+    if (!question) return reply_with(question.error());
+    std::string reply =
+        std::visit([this](const auto& asked) { return reply_with(answer(asked)); }, *question);
+    if (reply.size() > reply_size_max) return reply_with(reply_is_too_large());
+    return reply;
+}
+
+Result<EtcdLog::Answer> Answerer::answer(const EtcdLog& asked) const {
+    if (!present(files_.etcd_log)) return EtcdLog::Answer();
+    const auto lines = QUORATE_TRY(process::last_lines(files_.etcd_log, asked.lines));
+    std::string text;
+    for (const std::string& line : lines)
+        text.append(line).push_back('\n');
+    return EtcdLog::Answer(std::move(text));
+}
+
+// Reading the files does not disturb an agent, and reaches back further than its memory.
+Result<Decisions::Answer> Answerer::answer(const Decisions& asked) const {
+    ReplicaDecisions found = QUORATE_TRY(read_decisions(files_.journal, files_.replica, asked));
+    if (!files_.migration.empty() && !asked.event)
+        for (api::Explained& step :
+             migration_decisions(migration::MigrationFiles(files_.migration)))
+            found.push_back({files_.replica, std::move(step)});
+    return found;
+}
+
+Result<Journal::Answer> Answerer::answer(const Journal& asked) {
+    journal_ = QUORATE_TRY(open_source(files_.journal));
+    JournalExtent extent{journal_->owner(), journal_->first(), journal_->last(), {}};
+    const EventSeq needed = first_record_since(*journal_, asked.since);
+    if (needed.value <= 1) return extent;
+    extent.snapshot = QUORATE_TRY(
+        with_cause(FailureCause::journal, journal_->snapshot(EventSeq{needed.value - 1})));
+    if (extent.snapshot) extent.first = EventSeq{extent.snapshot->at.value + 1};
+    return extent;
+}
+
+// The records before a damaged one are a piece of their own, so that the asker has them.
+Result<JournalRecords::Answer> Answerer::answer(const JournalRecords& asked) const {
+    if (!journal_) return not_asked_before(Journal::name);
+    std::vector<Binary> records;
+    std::size_t size = 0;
+    const auto read = journal_->for_each(asked.from, [&](EventSeq seq, std::string_view bytes) {
+        if (seq.value != asked.from.value + records.size()) return false;
+        records.push_back({std::string(bytes)});
+        size += bytes.size();
+        return size < piece_size;
+    });
+    if (!read && records.empty()) return failure_of(FailureCause::journal, read.error());
+    return records;
+}
+
+Result<SetAside::Answer> Answerer::answer(const SetAside&) const { return answer(PurgeSetAside{}); }
+
+// Does not wait for the agent's own work on the volume. Each accepts what the other has changed.
+Result<PurgeSetAside::Answer> Answerer::answer(const PurgeSetAside& asked) const {
+    SetAsideData left;
+    if (present(files_.volume.root))
+        left.folders = QUORATE_TRY(
+            agent::kept_after_purge(files_.volume, {asked.folders.begin(), asked.folders.end()}));
+    if (files_.former_servers.empty()) return left;
+    const auto names = QUORATE_TRY(names_in(files_.former_servers));
+    for (const std::string& name : names)
+        left.former_servers.push_back(files_.former_servers / name);
+    return left;
+}
+
+Result<agent::SurveyedVolume> Answerer::volume_for(const Survey& asked,
+                                                   const Scratch& copies) const {
+    const std::string program = QUORATE_TRY(files_.etcd());
+    const process::EtcdBinary etcd = QUORATE_TRY(process::find_etcd(program));
+    return agent::SurveyedVolume{files_.volume, asked.lineage, asked.epoch, etcd, copies.path()};
+}
+
+Result<Survey::Answer> Answerer::answer(const Survey& asked) const {
+    const Scratch copies(scratch_path(files_.workplace, "salvage"));
+    return agent::survey_volume(QUORATE_TRY(volume_for(asked, copies)));
+}
+
+Result<Salvaged::Answer> Answerer::answer(const Salvaged& asked) {
+    salvaged_.emplace(scratch_path(files_.workplace, "salvage"));
+    const std::filesystem::path file = *salvaged_ / salvaged_file;
+    const agent::SurveyedVolume volume = QUORATE_TRY(volume_for(asked.survey, *salvaged_));
+    QUORATE_TRY(agent::write_source(volume, asked.source, asked.digest, file));
+    std::error_code error;
+    const Bytes size{std::filesystem::file_size(file, error)};
+    if (error) return failed("measure", error.value(), file);
+    return size;
+}
+
+Result<SalvagedBytes::Answer> Answerer::answer(const SalvagedBytes& asked) const {
+    if (!salvaged_) return not_asked_before(Salvaged::name);
+    const std::filesystem::path path = *salvaged_ / salvaged_file;
+    const FileDescriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+    if (!file) return failed("open", errno, path);
+    Binary piece{std::string(piece_size, '\0')};
+    const ssize_t size =
+        ::pread(file.get(), piece.bytes.data(), piece_size, static_cast<off_t>(asked.offset.value));
+    if (size < 0) return failed("read", errno, path);
+    piece.bytes.resize(static_cast<std::size_t>(size));
+    return piece;
+}
+
+Result<void> answer_all(Answerer& answerer, std::istream& requests, std::ostream& replies) {
+    std::string request(request_size_max + 1, '\0');
+    while (requests.getline(request.data(), static_cast<std::streamsize>(request.size()))) {
+        replies << QUORATE_TRY(answerer.call(request.c_str(), {})) << std::endl;
+        if (!replies) return unavailable("cannot write the reply", "");
+    }
+    if (requests.eof()) return {};
+    return failure_of(FailureCause::too_large, "the question is too large");
+}
+
+}  // namespace quorate::questions

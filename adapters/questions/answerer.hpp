@@ -1,0 +1,58 @@
+// Answers questions (questions.hpp) from the files of a replica on this machine. It is the line of
+// a command that runs beside the replica, and `quorate answer` puts it at the end of the others.
+#pragma once
+
+#include <filesystem>
+#include <functional>
+#include <iosfwd>
+#include <memory>
+#include <optional>
+
+#include "adapters/base/scratch.hpp"
+#include "adapters/questions/line.hpp"
+#include "adapters/questions/questions.hpp"
+
+namespace quorate::questions {
+
+struct ReplicaFiles {
+    Ordinal replica;
+    disk::Volume volume;
+    std::filesystem::path journal;
+    std::filesystem::path etcd_log;
+    std::filesystem::path workplace;            // has room for copies of a database
+    std::filesystem::path migration = {};       // of migration::MigrationFiles; empty: it has none
+    std::filesystem::path former_servers = {};  // empty: it is not a server
+    // The etcd that the replica runs. Most questions are answered also if that cannot be read.
+    std::function<Result<std::string>()> etcd = {};
+};
+
+class Answerer final : public Line {
+  public:
+    explicit Answerer(ReplicaFiles files) : files_(std::move(files)) {}
+
+    // Never fails: a failure is in the reply.
+    Result<std::string> call(const std::string& request, Span work) override;
+
+  private:
+    Result<EtcdLog::Answer> answer(const EtcdLog& asked) const;
+    Result<Decisions::Answer> answer(const Decisions& asked) const;
+    Result<Journal::Answer> answer(const Journal& asked);
+    Result<JournalRecords::Answer> answer(const JournalRecords& asked) const;
+    Result<SetAside::Answer> answer(const SetAside& asked) const;
+    Result<PurgeSetAside::Answer> answer(const PurgeSetAside& asked) const;
+    Result<Survey::Answer> answer(const Survey& asked) const;
+    Result<Salvaged::Answer> answer(const Salvaged& asked);
+    Result<SalvagedBytes::Answer> answer(const SalvagedBytes& asked) const;
+
+    Result<agent::SurveyedVolume> volume_for(const Survey& asked, const Scratch& copies) const;
+
+    const ReplicaFiles files_;
+    std::unique_ptr<journal::Source> journal_;  // of the last Journal
+    std::optional<Scratch> salvaged_;           // the folder of the last Salvaged
+};
+
+// Replies to each line of `requests` until they end. Fails if a request is too large, or if a
+// reply cannot be written.
+Result<void> answer_all(Answerer& answerer, std::istream& requests, std::ostream& replies);
+
+}  // namespace quorate::questions

@@ -1,0 +1,73 @@
+#include "adapters/questions/line.hpp"
+
+#include "adapters/json/field.hpp"
+#include "adapters/json/reader.hpp"
+#include "adapters/json/text.hpp"
+#include "adapters/questions/json_fields.hpp"
+
+namespace quorate::questions {
+namespace {
+
+using Json = nlohmann::json;
+
+// A reply without a failure that can be read says nothing about what has happened.
+Failure failure_in(const Json& reply) {
+    Failure failure{FailureKind::unknown,
+                    text_field(reply, "/failure/what", "its reply cannot be read"),
+                    text_field(reply, "/failure/where")};
+    agent::JsonCodec<FailureKind>::read(field(reply, "/failure/kind"), failure.kind);
+    agent::JsonCodec<FailureCause>::read(field(reply, "/failure/cause"), failure.cause);
+    return failure;
+}
+
+// `empty`: the JSON of an answer with its defaults. The codec would take a value of another type
+// for that answer, and so for "there is nothing".
+Result<Json> exchange(Line& line, const char* name, Json arguments, Span work, const Json& empty) {
+    const std::string request =
+        json_line({{"question", name}, {"arguments", std::move(arguments)}});
+    if (request.size() > request_size_max)
+        return failure_of(FailureCause::too_large, "the question is too large; ask for less");
+    Json reply = parse_json(QUORATE_TRY(line.call(request, work)), reply_size_max);
+    const auto answer = reply.find("answer");
+    if (answer == reply.end() || (!empty.is_null() && answer->type() != empty.type()))
+        return tl::unexpected(failure_in(reply));
+    return Result<Json>(tl::in_place, std::move(*answer));
+}
+
+}  // namespace
+
+template <class Asked>
+Result<typename Asked::Answer> ask(Line& line, const Asked& question) {
+    using Answer = typename Asked::Answer;
+    const auto answer = exchange(line, Asked::name, agent::encoded(question), Asked::work,
+                                 agent::encoded(Answer{}));
+    if (!answer) return tl::unexpected(answer.error());
+    return agent::decoded<Answer>(*answer);
+}
+
+template Result<EtcdLog::Answer> ask(Line&, const EtcdLog&);
+template Result<Decisions::Answer> ask(Line&, const Decisions&);
+template Result<Journal::Answer> ask(Line&, const Journal&);
+template Result<JournalRecords::Answer> ask(Line&, const JournalRecords&);
+template Result<SetAside::Answer> ask(Line&, const SetAside&);
+template Result<PurgeSetAside::Answer> ask(Line&, const PurgeSetAside&);
+template Result<Survey::Answer> ask(Line&, const Survey&);
+template Result<Salvaged::Answer> ask(Line&, const Salvaged&);
+template Result<SalvagedBytes::Answer> ask(Line&, const SalvagedBytes&);
+
+std::string reply_with(const Failure& failure) {
+    return json_line({{"failure",
+                       {{"kind", agent::encoded(failure.kind)},
+                        {"cause", agent::encoded(failure.cause)},
+                        {"what", failure.what},
+                        {"where", failure.where}}}});
+}
+
+Failure reply_is_too_large() {
+    return {
+        FailureKind::refused,
+        "the answer has more than " + std::to_string(reply_size_max >> 20) + " MiB; ask for less",
+        "", FailureCause::too_large};
+}
+
+}  // namespace quorate::questions

@@ -1,0 +1,138 @@
+// What a command can ask the volume of a replica. A question is a struct with an answer type. One
+// function answers it beside the replica (answerer.hpp), also while no agent runs there.
+//
+//     const auto text = QUORATE_TRY(ask(line, EtcdLog{50}));
+//
+// `name` identifies a question on a line (line.hpp), so it never changes. `work` is how long its
+// answer may take to make, beyond the time that a line gives every question.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "adapters/api/explained.hpp"
+#include "adapters/journal/source.hpp"
+#include "adapters/seed/volume_survey.hpp"
+#include "adapters/status/agent_status.hpp"
+
+namespace quorate::questions {
+
+// Bytes that need not be text.
+struct Binary {
+    std::string bytes;
+};
+
+// The last lines that etcd wrote, also in earlier runs. nullopt: it has never run on this volume.
+struct EtcdLog {
+    static constexpr const char* name = "etcd-log";
+    static constexpr Span work{};
+    using Answer = std::optional<std::string>;
+
+    std::uint32_t lines = 0;
+};
+
+struct ReplicaDecision {
+    Ordinal replica;
+    api::Explained decision;
+};
+using ReplicaDecisions = std::vector<ReplicaDecision>;
+
+// The last main decisions of the agent, oldest first, and then the steps of a migration.
+struct Decisions {
+    static constexpr const char* name = "decisions";
+    static constexpr Span work{};
+    using Answer = ReplicaDecisions;
+
+    std::optional<std::uint64_t> event = {};  // only this one
+    // This many of all kinds. By default the many small steps of a repair are left out, since they
+    // would push its cause out of sight.
+    std::optional<std::uint32_t> last = {};
+
+    std::uint32_t count() const { return last.value_or(40); }
+};
+
+struct JournalExtent {
+    std::string owner;
+    EventSeq first;
+    EventSeq last;
+    std::optional<journal::Snapshot> snapshot;  // the state before `first`
+};
+
+// Opens the journal as it is now, for JournalRecords on the same line. It begins at its last
+// snapshot before `since`. downloads.hpp asks both.
+struct Journal {
+    static constexpr const char* name = "journal";
+    static constexpr Span work{};
+    using Answer = JournalExtent;
+
+    Instant since = {};
+};
+
+// The records from this one on that fit into a piece.
+struct JournalRecords {
+    static constexpr const char* name = "journal-records";
+    static constexpr Span work{};
+    using Answer = std::vector<Binary>;
+
+    EventSeq from;
+};
+
+struct SetAsideData {
+    std::vector<agent::KeptFolder> folders;  // newest first
+    // Folders with the data and the keys of a removed server. Only a person deletes them.
+    std::vector<std::string> former_servers;
+};
+
+struct SetAside {
+    static constexpr const char* name = "set-aside";
+    static constexpr Span work{};
+    using Answer = SetAsideData;
+};
+
+// Deletes these folders of SetAside, as disk::purge() does. The answer is what is left.
+struct PurgeSetAside {
+    static constexpr const char* name = "purge-set-aside";
+    static constexpr Span work = minutes(5);  // large files take their time to be deleted
+    using Answer = SetAsideData;
+
+    std::vector<std::string> folders;
+};
+
+// What can be salvaged of this cluster and epoch (adapters/seed/volume_survey.hpp).
+struct Survey {
+    static constexpr const char* name = "survey";
+    static constexpr Span work = minutes(60);  // copies each database several times
+    using Answer = agent::VolumeSurvey;
+
+    Lineage lineage;
+    Epoch epoch;
+};
+
+// Makes a plain snapshot of one source of a Survey, for SalvagedBytes on the same line, and answers
+// with its size. The file is deleted when the line is closed. downloads.hpp asks both.
+struct Salvaged {
+    static constexpr const char* name = "salvaged";
+    static constexpr Span work = Survey::work;
+    using Answer = Bytes;
+
+    Survey survey;
+    std::string source;
+    std::string digest;
+};
+
+// The piece of that snapshot that begins here.
+struct SalvagedBytes {
+    static constexpr const char* name = "salvaged-bytes";
+    static constexpr Span work{};
+    using Answer = Binary;
+
+    Bytes offset;
+};
+
+using Question = std::variant<EtcdLog, Decisions, Journal, JournalRecords, SetAside, PurgeSetAside,
+                              Survey, Salvaged, SalvagedBytes>;
+
+}  // namespace quorate::questions

@@ -1,0 +1,20 @@
+// The JSON of set-aside data, in the status of an agent and in the answer of a volume.
+#pragma once
+
+#include "adapters/status/agent_status.hpp"
+#include "adapters/status/json_codec.hpp"
+
+namespace quorate::agent {
+
+template <>
+struct JsonFields<KeptFolder> {
+    static void of(auto& field, auto& x) {
+        field("folder", x.folder);
+        field("why", x.why);
+        field("at_us", x.at);
+        field("bytes", x.bytes);
+        field("epoch", x.epoch);
+    }
+};
+
+}  // namespace quorate::agent
