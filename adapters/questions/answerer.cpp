@@ -8,9 +8,12 @@
 #include <ostream>
 
 #include "adapters/base/files.hpp"
+#include "adapters/base/utc_stamp.hpp"
 #include "adapters/json/field.hpp"
 #include "adapters/json/reader.hpp"
 #include "adapters/json/text.hpp"
+#include "adapters/pki/clients.hpp"
+#include "adapters/pki/pki.hpp"
 #include "adapters/process/log_file.hpp"
 #include "adapters/questions/json_fields.hpp"
 #include "adapters/questions/records.hpp"
@@ -150,6 +153,26 @@ Result<SalvagedBytes::Answer> Answerer::answer(const SalvagedBytes& asked) const
     if (size < 0) return failed("read", errno, path);
     piece.bytes.resize(static_cast<std::size_t>(size));
     return piece;
+}
+
+Result<Certificates::Answer> Answerer::answer(const Certificates&) const {
+    const std::vector<pki::Listed> listed = QUORATE_TRY(pki::list(files_.pki));
+    const auto ca = pki::read_ca(files_.pki).value_or(std::nullopt);
+    CertificateFolder found{files_.pki, ca ? stage_of(*ca) : pki::Stage::settled, {}};
+    for (const pki::Listed& one : listed)
+        found.certificates.push_back({one.file, one.purpose, one.subject, one.fingerprint,
+                                      one.signed_by, utc_text(one.end)});
+    return found;
+}
+
+Result<RenewCertificates::Answer> Answerer::answer(const RenewCertificates&) const {
+    if (files_.fetch_ca) QUORATE_TRY(files_.fetch_ca());
+    std::vector<std::string> renewed = QUORATE_TRY(pki::renew(files_.pki));
+    QUORATE_TRY(pki::renew_clients(files_.pki, pki::Reissue::now));
+    const auto clients = QUORATE_TRY(pki::named_clients(files_.pki));
+    for (const pki::NamedClient& client : clients)
+        renewed.push_back("client " + client.name);
+    return renewed;
 }
 
 Result<void> answer_all(Answerer& answerer, std::istream& requests, std::ostream& replies) {

@@ -19,11 +19,14 @@ struct ReplicaFiles {
     disk::Volume volume;
     std::filesystem::path journal;
     std::filesystem::path etcd_log;
+    std::filesystem::path pki;
     std::filesystem::path workplace;            // has room for copies of a database
     std::filesystem::path migration = {};       // of migration::MigrationFiles; empty: it has none
     std::filesystem::path former_servers = {};  // empty: it is not a server
     // The etcd that the replica runs. Most questions are answered also if that cannot be read.
     std::function<Result<std::string>()> etcd = {};
+    // Puts the newest CA into `pki`. Not set: it is there.
+    std::function<Result<void>()> fetch_ca = {};
 };
 
 class Answerer final : public Line {
@@ -43,6 +46,8 @@ class Answerer final : public Line {
     Result<Survey::Answer> answer(const Survey& asked) const;
     Result<Salvaged::Answer> answer(const Salvaged& asked);
     Result<SalvagedBytes::Answer> answer(const SalvagedBytes& asked) const;
+    Result<Certificates::Answer> answer(const Certificates& asked) const;
+    Result<RenewCertificates::Answer> answer(const RenewCertificates& asked) const;
 
     Result<agent::SurveyedVolume> volume_for(const Survey& asked, const Scratch& copies) const;
 

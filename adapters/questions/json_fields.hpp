@@ -176,4 +176,36 @@ struct JsonFields<questions::SalvagedBytes> {
     static void of(auto& field, auto& x) { field("offset", x.offset); }
 };
 
+template <>
+struct JsonFields<questions::Certificates> {
+    static void of(auto&, auto&) {}
+};
+
+template <>
+struct JsonFields<questions::RenewCertificates> {
+    static void of(auto&, auto&) {}
+};
+
+// These two are also the output of `quorate certificates list --output json`.
+template <>
+struct JsonFields<questions::CertificateRow> {
+    static void of(auto& field, auto& x) {
+        field("file", x.file);
+        field("purpose", x.purpose);
+        field("subject", x.subject);
+        field("fingerprint", x.fingerprint);
+        field("signed_by", x.signed_by);
+        field("ends", x.ends);
+    }
+};
+
+template <>
+struct JsonFields<questions::CertificateFolder> {
+    static void of(auto& field, auto& x) {
+        field("directory", x.directory);
+        field("authority", x.ca_stage);
+        field("certificates", x.certificates);
+    }
+};
+
 }  // namespace quorate::agent

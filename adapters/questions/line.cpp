@@ -54,6 +54,8 @@ template Result<PurgeSetAside::Answer> ask(Line&, const PurgeSetAside&);
 template Result<Survey::Answer> ask(Line&, const Survey&);
 template Result<Salvaged::Answer> ask(Line&, const Salvaged&);
 template Result<SalvagedBytes::Answer> ask(Line&, const SalvagedBytes&);
+template Result<Certificates::Answer> ask(Line&, const Certificates&);
+template Result<RenewCertificates::Answer> ask(Line&, const RenewCertificates&);
 
 std::string reply_with(const Failure& failure) {
     return json_line({{"failure",

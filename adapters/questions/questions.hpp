@@ -15,6 +15,7 @@
 
 #include "adapters/api/explained.hpp"
 #include "adapters/journal/source.hpp"
+#include "adapters/pki/ca.hpp"
 #include "adapters/seed/volume_survey.hpp"
 #include "adapters/status/agent_status.hpp"
 
@@ -132,7 +133,31 @@ struct SalvagedBytes {
     Bytes offset;
 };
 
+// As pki::Listed, in the form that is printed.
+struct CertificateRow {
+    std::string file, purpose, subject, fingerprint, signed_by, ends;
+};
+
+struct CertificateFolder {
+    std::string directory;
+    pki::Stage ca_stage = pki::Stage::settled;
+    std::vector<CertificateRow> certificates;
+};
+
+struct Certificates {
+    static constexpr const char* name = "certificates";
+    static constexpr Span work{};
+    using Answer = CertificateFolder;
+};
+
+// Reissues all with new keys, signed by the newest CA. The answer names each file and client.
+struct RenewCertificates {
+    static constexpr const char* name = "renew-certificates";
+    static constexpr Span work{};
+    using Answer = std::vector<std::string>;
+};
+
 using Question = std::variant<EtcdLog, Decisions, Journal, JournalRecords, SetAside, PurgeSetAside,
-                              Survey, Salvaged, SalvagedBytes>;
+                              Survey, Salvaged, SalvagedBytes, Certificates, RenewCertificates>;
 
 }  // namespace quorate::questions

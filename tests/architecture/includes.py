@@ -69,7 +69,7 @@ ARROWS = {
                                       "adapters/metrics", "adapters/pki", "adapters/process",
                                       "adapters/machine", "adapters/seed"],
     "adapters/questions": EDGE + ["adapters/api", "adapters/journal", "adapters/migration",
-                                  "adapters/process", "adapters/seed", "adapters/status", "core"],
+                                  "adapters/pki", "adapters/process", "adapters/seed", "adapters/status", "core"],
     # A place puts an agent together, so it stands above it. The agent sees only adapters/places.
     "adapters/places/machine": PLACE + ["adapters/api", "adapters/backup", "adapters/etcd", "adapters/object_store",
                                         "adapters/revisions", "adapters/revisions/import"],

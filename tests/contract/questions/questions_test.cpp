@@ -9,6 +9,7 @@
 #include "adapters/http/server.hpp"
 #include "adapters/journal/journal.hpp"
 #include "adapters/machine/layout.hpp"
+#include "adapters/pki/pki.hpp"
 #include "adapters/places/machine/setup.hpp"
 #include "adapters/process/etcd_binary.hpp"
 #include "adapters/questions/answerer.hpp"
@@ -148,6 +149,7 @@ struct Questions : Volume, testing::WithParamInterface<Way> {
                 .volume = {layout.replica(replica)},
                 .journal = layout.journal(replica),
                 .etcd_log = layout.etcd_log(replica),
+                .pki = layout.pki(),
                 .workplace = layout.root(),
                 .etcd = [] { return Result<std::string>(test::variable("QUORATE_ETCD")); }});
         if (!door) door.emplace(command(), dir / "door");
@@ -277,6 +279,18 @@ TEST_P(Questions, ASourceOfTheSurveyArrivesAsASnapshotAndLeavesNoCopy) {
     must(download(*open_line(), {survey, best.source.name, best.digest}, dir / "salvaged.db"));
     EXPECT_EQ(must(revisions::read_content(dir / "salvaged.db")).revision, last);
     EXPECT_THAT(must(names_in(layout.root())), ElementsAre("cluster", "replica-1"));
+}
+
+TEST_P(Questions, RenewedCertificatesAreListedWithNewFingerprints) {
+    must(pki::ensure_pki(layout.pki(), {"localhost"}));
+    const auto fingerprint = [&] {
+        const auto rows = must(ask_once(Certificates{})).certificates;
+        const auto client = std::ranges::find(rows, "client.crt", &CertificateRow::file);
+        return client == rows.end() ? "" : client->fingerprint;
+    };
+    const std::string before = fingerprint();
+    EXPECT_THAT(must(ask_once(RenewCertificates{})), testing::Contains(HasSubstr("client")));
+    EXPECT_NE(fingerprint(), before);
 }
 
 TEST_F(Volume, ADoorAnswersARepeatedPostWithoutAskingAgain) {

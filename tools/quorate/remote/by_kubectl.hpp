@@ -25,7 +25,6 @@ class KubectlRemote final : public Remote {
     Result<ServingMember> member(MemberChoice choice) override;
     std::string causes_outside() const override;
     Result<std::unique_ptr<questions::Line>> line_to(Ordinal replica) const override;
-    std::unique_ptr<Certificates> certificates() const override;
     Result<std::unique_ptr<CaStore>> ca_store(const std::string& verb) override;
     Result<std::unique_ptr<Clients>> clients(const std::string& verb) override;
     Result<std::unique_ptr<Restores>> restores(const std::string& verb) const override;

@@ -1,46 +1,37 @@
 #include "tools/quorate/remote/certificates.hpp"
 
-#include "adapters/base/utc_stamp.hpp"
-#include "adapters/pki/ca.hpp"
-#include "adapters/pki/clients.hpp"
-#include "adapters/pki/pki.hpp"
+#include "core/base/limits.hpp"
 
 namespace quorate::cli {
 namespace {
 
-const char* ca_stage_text(pki::Stage stage) {
-    switch (stage) {
-        case pki::Stage::settled:
-            return "settled";
-        case pki::Stage::next_is_trusted:
-            return "next-is-trusted";
-        case pki::Stage::next_signs:
-            return "next-signs";
-    }
-    return "?";
+// The replicas on one machine share a folder, which is there also while none has a volume.
+std::optional<Ordinal> any_replica_here(const Remote& target) {
+    for (Ordinal replica{0}; replica.value < limits::replicas_max; ++replica.value)
+        if (target.is_here(replica)) return replica;
+    return std::nullopt;
 }
 
 }  // namespace
 
-Result<CertificateListing> LocalCertificates::list() const {
-    const std::vector<pki::Listed> listed = QUORATE_TRY(pki::list(folder_));
-    const auto ca = pki::read_ca(folder_).value_or(std::nullopt);
-    CertificateFolder found{folder_, ca_stage_text(ca ? stage_of(*ca) : pki::Stage::settled), {}};
-    for (const pki::Listed& one : listed)
-        found.certificates.push_back({one.file, one.purpose, one.subject, one.fingerprint,
-                                      one.signed_by, utc_text(one.end)});
-    return CertificateListing(std::move(found));
+Result<CertificateListing> certificates_in(const Remote& target) {
+    if (const auto here = any_replica_here(target))
+        return CertificateListing(QUORATE_TRY(target.ask(*here, questions::Certificates{})));
+    return CertificateListing(ask_each(target, target.replicas(), questions::Certificates{}));
 }
 
-Result<std::string> LocalCertificates::renew() const {
-    const auto renewed = QUORATE_TRY(pki::renew(folder_));
-    QUORATE_TRY(pki::renew_clients(folder_, pki::Reissue::now));
-    std::string text = "reissued:";
-    for (const std::string& file : renewed)
-        text += " " + file;
-    const auto clients = QUORATE_TRY(pki::named_clients(folder_));
-    for (const pki::NamedClient& client : clients)
-        text += ", client " + client.name;
+Result<std::string> renew_certificates(const Remote& target) {
+    const questions::RenewCertificates renewal;
+    const auto here = any_replica_here(target);
+    if (!here) {
+        for (const auto& [replica, answer] : ask_each(target, target.replicas(), renewal))
+            if (!answer) return failure_on(replica, answer.error());
+        return "every pod has new certificates; new connections use them, and nothing restarts\n";
+    }
+    const auto renewed = QUORATE_TRY(target.ask(*here, renewal));
+    std::string text;
+    for (const std::string& one : renewed)
+        text += (text.empty() ? "reissued: " : ", ") + one;
     return text +
            "\nnew connections use them; nothing restarts. Clients that hold copies of client.crt "
            "and client.key can use them until they expire\n";

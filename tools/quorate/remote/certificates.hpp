@@ -1,4 +1,4 @@
-// The parts of a Remote that list and reissue the certificates of a cluster, and that keep its
+// Lists and reissues the certificates of a cluster, and the part of a Remote that keeps its
 // certificate authority (CA). Both use the rights of the person, not those of an agent.
 #pragma once
 
@@ -8,32 +8,19 @@
 #include <vector>
 
 #include "adapters/pki/ca_rotation.hpp"
+#include "adapters/questions/questions.hpp"
 #include "tools/quorate/remote/remote.hpp"
 
 namespace quorate::cli {
 
-// As pki::Listed, in the form that is printed.
-struct CertificateRow {
-    std::string file, purpose, subject, fingerprint, signed_by, ends;
-};
+using questions::CertificateFolder;
 
-struct CertificateFolder {
-    std::string directory;
-    std::string ca_stage;  // "settled", "next-is-trusted" or "next-signs", as pki::Stage
-    std::vector<CertificateRow> certificates;
-};
-
-// The one folder that can be seen from here, or that of each replica.
+// The folder on this machine, or else that of each replica.
 using CertificateListing = std::variant<CertificateFolder, std::vector<Reply<CertificateFolder>>>;
 
-class Certificates {
-  public:
-    virtual ~Certificates() = default;
-
-    virtual Result<CertificateListing> list() const = 0;
-    // Reissues all with new keys, signed by the newest CA. Returns lines that say what was done.
-    virtual Result<std::string> renew() const = 0;
-};
+Result<CertificateListing> certificates_in(const Remote& target);
+// Reissues the same ones with new keys. Returns lines that say what was done.
+Result<std::string> renew_certificates(const Remote& target);
 
 class CaStore {
   public:
@@ -51,18 +38,6 @@ class CaStore {
     virtual Result<agent::MemberReports> ask_agents() const = 0;
     // Lines for people: what clients must take between the two steps of a rotation.
     virtual std::string for_clients() const = 0;
-};
-
-// Those in a folder on this machine.
-class LocalCertificates : public Certificates {
-  public:
-    explicit LocalCertificates(std::filesystem::path folder) : folder_(std::move(folder)) {}
-
-    Result<CertificateListing> list() const override;
-    Result<std::string> renew() const override;
-
-  private:
-    std::filesystem::path folder_;
 };
 
 // CaStore::for_clients() of a folder.

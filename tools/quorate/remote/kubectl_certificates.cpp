@@ -1,6 +1,4 @@
-// KubectlRemote::certificates() and ca_store(): each pod has its own certificates, and the CA is in
-// a Secret.
-#include "adapters/json/field.hpp"
+// KubectlRemote::ca_store(): each pod has its own certificates, and the CA is in a Secret.
 #include "adapters/json/text.hpp"
 #include "adapters/kube/pki.hpp"
 #include "tools/quorate/remote/by_kubectl.hpp"
@@ -9,41 +7,6 @@
 
 namespace quorate::cli {
 namespace {
-
-// Reads the output of `quorate certificates list --output json`.
-Result<CertificateFolder> certificate_folder_in(const kubectl::PodReply& reply) {
-    const nlohmann::json json = json_in(QUORATE_TRY(reply.output));
-    if (!json.contains("certificates"))
-        return refused("its response has an unknown format", reply.pod.name);
-    CertificateFolder folder{text_field(json, "/directory"), text_field(json, "/authority"), {}};
-    for (const nlohmann::json& one : field(json, "/certificates"))
-        folder.certificates.push_back({text_field(one, "/file"), text_field(one, "/purpose"),
-                                       text_field(one, "/subject"), text_field(one, "/fingerprint"),
-                                       text_field(one, "/signed_by"), text_field(one, "/ends")});
-    return folder;
-}
-
-class KubectlCertificates final : public Certificates {
-  public:
-    explicit KubectlCertificates(const kubectl::Cluster& cluster) : cluster_(cluster) {}
-
-    Result<CertificateListing> list() const override {
-        std::vector<Reply<CertificateFolder>> folders;
-        for (const kubectl::PodReply& reply :
-             cluster_.exec_everywhere({"quorate", "certificates", "list", "--output", "json"}))
-            folders.push_back({{reply.pod.ordinal, reply.pod.name}, certificate_folder_in(reply)});
-        return CertificateListing(std::move(folders));
-    }
-
-    Result<std::string> renew() const override {
-        for (const auto& reply : cluster_.exec_everywhere({"quorate", "certificates", "rotate"}))
-            QUORATE_TRY(reply.output);
-        return "every pod has new certificates; new connections use them, and nothing restarts\n";
-    }
-
-  private:
-    const kubectl::Cluster& cluster_;
-};
 
 class CaSecret final : public CaStore {
   public:
@@ -93,10 +56,6 @@ class CaSecret final : public CaStore {
 };
 
 }  // namespace
-
-std::unique_ptr<Certificates> KubectlRemote::certificates() const {
-    return std::make_unique<KubectlCertificates>(cluster_);
-}
 
 Result<std::unique_ptr<CaStore>> KubectlRemote::ca_store(const std::string&) {
     return std::make_unique<CaSecret>(*this, cluster_);

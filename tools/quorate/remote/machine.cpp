@@ -70,6 +70,7 @@ questions::ReplicaFiles MachineRemote::files_of(Ordinal replica) const {
             .volume = {layout().replica(replica)},
             .journal = layout().journal(replica),
             .etcd_log = layout().etcd_log(replica),
+            .pki = layout().pki(),
             .workplace = layout().root(),
             // Replica 0 gets the data of a migration.
             .migration = replica == Ordinal{0} ? migration_folder() : "",
@@ -110,10 +111,6 @@ Result<ServingMember> MachineRemote::member(MemberChoice choice) {
     const auto adopted = QUORATE_TRY(agent::read_owners_etcd(layout()));
     return ready_member(*this, choice, layout().pki(), cluster_name(layout()),
                         adopted ? std::optional(adopted->keys()) : std::nullopt);
-}
-
-std::unique_ptr<Certificates> MachineRemote::certificates() const {
-    return std::make_unique<LocalCertificates>(layout().pki());
 }
 
 Result<std::unique_ptr<CaStore>> MachineRemote::ca_store(const std::string&) {

@@ -25,7 +25,6 @@ class MachineRemote : public LocalRemote {
     std::optional<std::filesystem::path> own_folder() const override;
     Result<ClusterStatus> status() override;
     Result<ServingMember> member(MemberChoice choice) override;
-    std::unique_ptr<Certificates> certificates() const override;
     Result<std::unique_ptr<CaStore>> ca_store(const std::string& verb) override;
     Result<std::unique_ptr<Clients>> clients(const std::string& verb) override;
     Result<std::unique_ptr<Restores>> restores(const std::string& verb) const override;

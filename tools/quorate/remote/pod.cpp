@@ -31,17 +31,6 @@ std::string host_in(const std::string& url) {
     return url.substr(from + 3, url.rfind(':') - from - 3);
 }
 
-// The Secret may have a newer CA than the volume.
-class PodCertificates final : public LocalCertificates {
-  public:
-    PodCertificates() : LocalCertificates(kube::pod_pki_dir) {}
-
-    Result<std::string> renew() const override {
-        QUORATE_TRY(pod::take_ca(kube::pod_pki_dir));
-        return LocalCertificates::renew();
-    }
-};
-
 }  // namespace
 
 questions::ReplicaFiles PodRemote::files_of(Ordinal replica) const {
@@ -53,10 +42,13 @@ questions::ReplicaFiles PodRemote::files_of(Ordinal replica) const {
             .volume = volume,
             .journal = kube::pod_journal_dir,
             .etcd_log = kube::pod_etcd_log,
+            .pki = kube::pod_pki_dir,
             // The volume is the only place in a pod that has room for a database.
             .workplace = disk::workplace(volume),
             .migration = migration_folder(),
-            .etcd = etcd};
+            .etcd = etcd,
+            // The Secret may have a newer CA than the volume.
+            .fetch_ca = [] { return pod::take_ca(kube::pod_pki_dir); }};
 }
 
 std::filesystem::path PodRemote::migration_folder() const { return kube::pod_data_dir; }
@@ -109,10 +101,6 @@ Result<ServingMember> PodRemote::member(MemberChoice choice) {
     const auto owners = QUORATE_TRY(pod::owners_etcd());
     return ready_member(*this, choice, kube::pod_pki_dir, std::nullopt,
                         owners ? std::optional(owners->keys()) : std::nullopt);
-}
-
-std::unique_ptr<Certificates> PodRemote::certificates() const {
-    return std::make_unique<PodCertificates>();
 }
 
 Result<std::unique_ptr<CaStore>> PodRemote::ca_store(const std::string& verb) {

@@ -21,7 +21,6 @@ class PodRemote final : public LocalRemote {
     std::string how_to_reach_others() const override { return "use kubectl quorate"; }
     Result<ClusterStatus> status() override;
     Result<ServingMember> member(MemberChoice choice) override;
-    std::unique_ptr<Certificates> certificates() const override;
     Result<std::unique_ptr<CaStore>> ca_store(const std::string& verb) override;
     Result<std::unique_ptr<Clients>> clients(const std::string& verb) override;
     Result<std::unique_ptr<Restores>> restores(const std::string& verb) const override;

@@ -28,7 +28,6 @@ struct ServingMember;
 namespace quorate::cli {
 
 class CaStore;
-class Certificates;
 class Clients;
 class Restores;
 using backup::ServingMember;
@@ -104,7 +103,6 @@ class Remote {
 
     // These must not outlive this object either. Refused: this user may not change the cluster, or
     // not from here; the message names where to run `verb` instead.
-    virtual std::unique_ptr<Certificates> certificates() const = 0;
     virtual Result<std::unique_ptr<CaStore>> ca_store(const std::string& verb) = 0;
     virtual Result<std::unique_ptr<Clients>> clients(const std::string& verb) = 0;
     virtual Result<std::unique_ptr<Restores>> restores(const std::string& verb) const = 0;

@@ -56,7 +56,7 @@ Result<OperationId> prepare_finish(const Remote& target, CaStore& store, pki::Ca
             return refused("the first step is unfinished, so nothing was changed; run " + begin,
                            "");
         case pki::Stage::next_signs:
-            QUORATE_TRY(target.certificates()->renew());
+            QUORATE_TRY(renew_certificates(target));
             break;
         case pki::Stage::settled:
             if (QUORATE_TRY(some_etcd_trusts_old_ca(store, ca))) break;

@@ -2,6 +2,7 @@
 #include "tools/quorate/remote/certificates.hpp"
 #include <iostream>
 #include <nlohmann/json.hpp>
+#include "adapters/questions/json_fields.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/target.hpp"
@@ -22,18 +23,6 @@ struct CertificatesArguments : TargetArguments {
 
 using CertificateRows = std::vector<std::vector<std::string>>;
 
-Json json_of_folder(const CertificateFolder& folder) {
-    Json all = Json::array();
-    for (const CertificateRow& one : folder.certificates)
-        all.push_back({{"file", one.file},
-                       {"purpose", one.purpose},
-                       {"subject", one.subject},
-                       {"fingerprint", one.fingerprint},
-                       {"signed_by", one.signed_by},
-                       {"ends", one.ends}});
-    return {{"directory", folder.directory}, {"authority", folder.ca_stage}, {"certificates", all}};
-}
-
 // Begins with the heading.
 CertificateRows rows_of_folder(const CertificateFolder& folder) {
     CertificateRows rows = {{"FILE", "FOR", "SUBJECT", "FINGERPRINT", "SIGNED-BY", "ENDS"}};
@@ -45,12 +34,12 @@ CertificateRows rows_of_folder(const CertificateFolder& folder) {
 
 Result<void> print_certificates(const Remote& target, const CertificateFolder& folder,
                                 const OutputFormat& format) {
-    if (printed(format, json_of_folder(folder))) return {};
+    if (printed(format, agent::encoded(folder))) return {};
     std::cout << render_table(rows_of_folder(folder));
-    if (folder.ca_stage == "settled")
+    if (folder.ca_stage == pki::Stage::settled)
         std::cout << "to give a program a certificate of its own, run: "
                   << target.command("client add NAME");
-    else if (folder.ca_stage == "next-is-trusted")
+    else if (folder.ca_stage == pki::Stage::next_is_trusted)
         std::cout << "the CA is being replaced; continue with "
                   << target.command("certificates rotate", " --ca");
     else
@@ -72,7 +61,7 @@ Result<void> print_certificates(const Remote&, const std::vector<Reply<Certifica
             silent += replica.name + " does not answer: " + folder.error().what + "\n";
             continue;
         }
-        all.emplace_back(json_of_folder(*folder)).emplace("pod", replica.name);
+        all.emplace_back(agent::encoded(*folder)).emplace("pod", replica.name);
         CertificateRows own = rows_of_folder(*folder);
         own.erase(own.begin());  // the headings
         for (auto& row : own) {
@@ -87,7 +76,7 @@ Result<void> print_certificates(const Remote&, const std::vector<Reply<Certifica
 
 Result<void> list_certificates(const CertificatesArguments& arguments) {
     const auto target = QUORATE_TRY(find_remote(arguments, Needs::files));
-    const auto listing = QUORATE_TRY(target->certificates()->list());
+    const auto listing = QUORATE_TRY(certificates_in(*target));
     return std::visit(
         [&](const auto& found) { return print_certificates(*target, found, arguments.format); },
         listing);
@@ -101,7 +90,7 @@ Result<void> rotate(const CertificatesArguments& arguments) {
         return rotate_ca(*target, *store, step, arguments.step_timeout);
     }
     QUORATE_TRY(target->check_owner());
-    const auto renewed = QUORATE_TRY(target->certificates()->renew());
+    const auto renewed = QUORATE_TRY(renew_certificates(*target));
     std::cout << renewed << std::flush;
     return {};
 }
