@@ -117,7 +117,7 @@ Result<std::unique_ptr<Source>> open_directory(const MigrationSource& source,
                            " or " + stores[1],
                        directory);
     if (stores[0].starts_with(sqlite)) return open_file(stores[0].substr(sqlite.size()));
-    return stopped_etcd(stores[0], etcd, scratch, source.give_up);
+    return stopped_etcd(stores[0], etcd, scratch, source.accepted_losses);
 }
 
 }  // namespace

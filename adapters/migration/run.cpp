@@ -98,7 +98,7 @@ class RealMigration final : public MigrationPorts {
                 return revision_by([](Source& source) { return source.close(); });
             case MigrationTask::check_fence:
                 return revision_by([&](Source& source) -> Result<Revision> {
-                    QUORATE_TRY(agreed_losses(source, state_.source.give_up));
+                    QUORATE_TRY(agreed_losses(source, state_.source.accepted_losses));
                     return source.closed_at();
                 });
             case MigrationTask::reopen:

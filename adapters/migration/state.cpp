@@ -46,7 +46,7 @@ struct JsonFields<migration::MigrationState> {
         field("keys", x.source.keys);
         field("user", x.source.user);
         field("password_file", x.source.password_file);
-        field("give_up", x.source.give_up);
+        field("accepted_losses", x.source.accepted_losses);
         field("token", x.token);
         field("phase", x.phase);
         field("revision", x.revision);
@@ -67,7 +67,7 @@ struct JsonFields<migration::MigrationRequest> {
         field("token", x.token);
         field("aborts", x.aborts);
         field("then", x.then);
-        field("give_up", x.give_up);
+        field("accepted_losses", x.accepted_losses);
         field("timeout_us", x.timeout.us);
         field("directory", x.directory);
         field("environment", x.environment);

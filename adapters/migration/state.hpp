@@ -23,7 +23,7 @@ struct MigrationSource {
     std::string place;          // sqlite:PATH, postgres://..., mysql://..., https://...
     std::string keys;           // directory with the certificates of an etcd
     std::string password_file;  // of a database, or of `user`
-    Consent give_up = {};
+    Consent accepted_losses = {};
     std::string user = {};  // of an etcd
 };
 
@@ -67,7 +67,7 @@ struct MigrationRequest {
     std::string token;  // of the plan; `abort` needs it only after the switch
     bool aborts = false;
     std::string then;  // only for people: the command runs it
-    Consent give_up;
+    Consent accepted_losses;
     Span timeout;  // of each wait for the cluster
     // What the command would have opened the source with.
     std::string directory;

@@ -6,7 +6,7 @@ namespace quorate {
 namespace {
 
 constexpr std::string_view how_to_agree = "; to accept the loss, ";
-constexpr std::string_view by_option = "add --give-up ";
+constexpr std::string_view by_option = "add --accept-loss ";
 
 }  // namespace
 

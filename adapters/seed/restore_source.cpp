@@ -414,7 +414,7 @@ Result<std::string> stage_source(const Staging& staging, const disk::Volume& vol
                                    {.title = without_secrets(source.place),
                                     .served = std::max(served, fetched->highest_related),
                                     .ancestry = fetched->ancestry,
-                                    .give_up = source.give_up},
+                                    .accepted_losses = source.accepted_losses},
                                    fetched->losses));
     if (step == AuthStep::admit_agents) warn(admission_in_words());
     return fetched->title;

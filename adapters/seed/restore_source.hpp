@@ -22,7 +22,7 @@ struct RestoreSource {
     std::string sha256 = {};           // Fetched::sha256 of the plan; empty: any
     BackupOwner asker = {};            // the cluster that is restored, if it still knows itself
     std::filesystem::path spool = {};  // with changes that have not reached the store; empty: none
-    Consent give_up = {};              // the losses that a person has agreed to
+    Consent accepted_losses = {};      // the losses that a person has agreed to
     std::string cluster = {};          // these two as in BackupRequest
     std::string timeline = {};
     std::vector<std::string> signers = {};  // public keys, or files that hold some

@@ -116,7 +116,7 @@ Result<AuthStep> Staging::commit(const Seed& seed, const SourceFacts& facts,
                                  {"keeps_revisions", facts.keeps_revisions},
                                  {"served", facts.served.value},
                                  {"ancestry", backup::to_json(facts.ancestry)},
-                                 {"give_up", words_of(facts.give_up)},
+                                 {"accepted_losses", words_of(facts.accepted_losses)},
                                  {"sha256", checksum}};
     QUORATE_TRY(replace_file(folder_->path / facts_file,
                              json.dump(2, ' ', false, nlohmann::json::error_handler_t::replace)));
@@ -145,7 +145,7 @@ Result<StagedSource> read_staged_source(const fs::path& folder) {
                         {text_field(json, "/title"), field(json, "/keeps_revisions") == true,
                          Revision{number_field(json, "/served")},
                          backup::parse_ancestry(text_field(json, "/ancestry")),
-                         consent_of(text_field(json, "/give_up")).value_or(Consent{})}};
+                         consent_of(text_field(json, "/accepted_losses")).value_or(Consent{})}};
     if (!present(source.snapshot) ||
         QUORATE_TRY(checksum_of(source)) != text_field(json, "/sha256"))
         return refused("was damaged after its upload; repeat the restore", source.snapshot);
@@ -157,7 +157,7 @@ Result<AuthStep> check_source(const Seed& seed, const StagedSource& source,
     const AuthFacts auth = QUORATE_TRY(auth_facts_at(seed, source.snapshot));
     for (const Loss& loss : losses_of(auth))
         losses.push_back(loss);
-    QUORATE_TRY(check_consent(losses, source.facts.give_up, source.facts.title));
+    QUORATE_TRY(check_consent(losses, source.facts.accepted_losses, source.facts.title));
     const auto fits = source.facts.keeps_revisions ? check_fits(seed, source.snapshot)
                                                    : check_size(seed, source.snapshot);
     if (!fits) return tl::unexpected(with_advice(fits.error(), seed.volume));

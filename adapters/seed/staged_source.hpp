@@ -4,7 +4,7 @@
 //
 //     const auto staging = QUORATE_TRY(Staging::begin_upload(seed.volume, id));
 //     QUORATE_TRY(write_snapshot(staging.snapshot()));
-//     QUORATE_TRY(staging.commit(seed, {.title = "db.tar", .give_up = consent}));
+//     QUORATE_TRY(staging.commit(seed, {.title = "db.tar", .accepted_losses = consent}));
 //
 //     <workplace>/restore-uploads/<id>/snapshot.db, changes.db, source.json
 //
@@ -41,7 +41,7 @@ struct SourceFacts {
     bool keeps_revisions = false;
     Revision served = {};             // the newest revision that clients may have seen
     std::vector<Fork> ancestry = {};  // of the timeline that begins with this source
-    Consent give_up = {};             // the losses that a person has agreed to
+    Consent accepted_losses = {};     // the losses that a person has agreed to
 };
 
 // A source while it is written. Unless it was committed, it is deleted with this object.

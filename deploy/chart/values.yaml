@@ -205,7 +205,7 @@ quorate:
     revision: 0
     beforeDelete: ""
     signedBy: ""
-    giveUp: ""  # separated by commas
+    acceptLoss: ""  # separated by commas
 
   # How long a pod that is asked to end may serve on because the quorum needs it. Then it is killed.
   terminationGracePeriodSeconds: 3600
@@ -241,4 +241,4 @@ quorate:
     # creates <release>-certs.
     certificates: ""
     abandoned: false  # let the embedded etcd start without the deployed etcd's data
-    giveUp: ""  # what its migration may lose, such as v2-keys; the pod's log names it
+    acceptLoss: ""  # what its migration may lose, such as v2-keys; the pod's log names it

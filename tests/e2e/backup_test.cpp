@@ -390,8 +390,8 @@ TEST_F(SharedStore, GivesWhatComesBeforeADamagedChangeOnlyWithConsent) {
     fs::resize_file(store / second, 10);
     const fs::path db = dir / "x.db";
     EXPECT_EQ(run({quorate_binary(), "snapshot", "get", store, "--to", db}).status, 5);
-    const Ran got =
-        run({quorate_binary(), "snapshot", "get", store, "--to", db, "--give-up", "later-changes"});
+    const Ran got = run(
+        {quorate_binary(), "snapshot", "get", store, "--to", db, "--accept-loss", "later-changes"});
     EXPECT_EQ(got.status, 0) << got.err;
     EXPECT_NE(got.err.find("is damaged"), std::string::npos) << got.err;
     EXPECT_EQ(revisions::read_content(db)->keys, 1U);

@@ -256,7 +256,7 @@ TEST_F(RightBackup, IsNotAnOlderOneWithoutConsentWhenTheNewestIsDamaged) {
     for (const auto& damage : damages) {
         damage();
         EXPECT_EQ(plan().status, 5);
-        EXPECT_EQ(planned({"--give-up", "later-changes"})["keys"], 3);
+        EXPECT_EQ(planned({"--accept-loss", "later-changes"})["keys"], 3);
     }
 }
 

@@ -67,7 +67,7 @@ struct WholeData : testing::Test {
     static void expect_stop(const Ran& ran, const std::string& kinds,
                             const std::string& cause = "") {
         EXPECT_EQ(ran.status, 5) << ran.err;
-        EXPECT_TRUE(ran.err.ends_with("--give-up " + kinds + "\n")) << ran.err;
+        EXPECT_TRUE(ran.err.ends_with("--accept-loss " + kinds + "\n")) << ran.err;
         EXPECT_EQ(ran.err.find('\n') + 1, ran.err.size()) << ran.err;
         EXPECT_NE(ran.err.find(cause), std::string::npos) << ran.err;
         EXPECT_EQ(ran.out.find("--token"), std::string::npos) << ran.out;
@@ -121,7 +121,7 @@ TEST_F(WholeData, ARestoreSwitchesAuthenticationOffOnlyWithConsent) {
     expect_stop(cluster.command({"restore", "apply", "--token", earlier}), "authentication");
     expect_stop(cluster.command({"restore", "plan", saved}), "authentication");
     EXPECT_TRUE(authenticates());
-    restore(saved, {"--give-up", "authentication"});
+    restore(saved, {"--accept-loss", "authentication"});
     EXPECT_FALSE(authenticates());
 }
 
@@ -166,7 +166,7 @@ TEST_F(WholeData, ADatabaseWithoutItsLogNeedsConsent) {
                 data.string() + ": its log is missing");
     Words create{quorate_binary(), "snapshot", "create", dir / "store", "--data", data};
     expect_stop(run(create), "log", "--wal-dir");
-    create.insert(create.end(), {"--give-up", "log"});
+    create.insert(create.end(), {"--accept-loss", "log"});
     EXPECT_EQ(run(create).status, 0);
     EXPECT_EQ(plan(dir / "store")["keys"], 1);
     shell("ln -s $PWD/elsewhere data/member/wal");
@@ -192,7 +192,7 @@ TEST_F(WholeData, V2KeysAreCountedAndNeedConsent) {
                 "v2-keys");
 
     const Ran planned =
-        cluster.command({"migrate", "plan", data, "--give-up", "v2-keys", "--output", "json"});
+        cluster.command({"migrate", "plan", data, "--accept-loss", "v2-keys", "--output", "json"});
     ASSERT_EQ(planned.status, 0) << planned.err;
     const Ran moved =
         cluster.command({"migrate", "apply", "--token", Json::parse(planned.out)["token"]});

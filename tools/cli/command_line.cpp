@@ -39,7 +39,7 @@ constexpr std::pair<const char*, const char*> value_names[] = {
     {"FORMAT", " --output --format "},
     {"TIME", " --at "},
     {"KEY=VALUE", " --set "},
-    {"KIND", " --give-up --for "},
+    {"KIND", " --accept-loss --for "},
     {"RULES", " --keep "},
     {"SIZE", " --storage "},
     {"COMMAND", " --then "}};
@@ -277,6 +277,10 @@ class Program {
             for (const OptionSyntax& option : listed.options)
                 if (!option.is_argument()) names.push_back(option.name);
             const std::string word = stranger->substr(0, stranger->find('='));
+            if (const auto successor = guide_.successors.find(word);
+                successor != guide_.successors.end() &&
+                std::ranges::count(names, successor->second) > 0)
+                return "unknown option " + word + "; it is now " + successor->second;
             const std::string meant = near_word(word, names);
             return "unknown option " + word + (meant.empty() ? "" : "; you may mean " + meant);
         }

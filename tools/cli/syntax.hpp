@@ -25,6 +25,8 @@ struct Guide {
     // For completion, by path and option ("upgrade --etcd"): usual values, where others fit too.
     std::map<std::string, std::vector<std::string>> usual_values = {};
     std::vector<std::string> common_options = {};  // the reference describes them once
+    // Options that were renamed, and their names now. Only a verb with the new one suggests it.
+    std::map<std::string, std::string> successors = {};
 };
 
 struct OptionSyntax {

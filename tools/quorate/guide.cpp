@@ -15,6 +15,8 @@ std::vector<std::string> settings() {
     return keys;
 }
 
+const std::map<std::string, std::string> renamed_options = {{"--give-up", "--accept-loss"}};
+
 }  // namespace
 
 // clang-format off
@@ -82,7 +84,8 @@ Guide guide_to_quorate() {
         .usual_values = {
             {"wait --for", awaited_states}, {"set SETTINGS", settings()}, {"up --set", settings()},
             {"upgrade --etcd", releases}, {"up --etcd", releases}},
-        .common_options = {"--dir"}};
+        .common_options = {"--dir"},
+        .successors = renamed_options};
 }
 
 Guide guide_to_plugin() {
@@ -124,7 +127,8 @@ Guide guide_to_plugin() {
             {"uninstall", "run helm uninstall; for the volumes, see docs/kubernetes/operate.md"}},
         .usual_values = {{"wait --for", awaited_states}, {"upgrade --etcd", releases}},
         .common_options = {"--namespace", "--context", "--kubeconfig", "--user", "--as", "--as-group",
-                           "--kubectl", "--request-timeout"}};
+                           "--kubectl", "--request-timeout"},
+        .successors = renamed_options};
 }
 // clang-format on
 

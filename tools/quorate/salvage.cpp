@@ -15,7 +15,7 @@
 #include "adapters/status/word_for.hpp"
 #include "core/rules/backup/choice.hpp"
 #include "tools/cli/printable.hpp"
-#include "tools/quorate/give_up.hpp"
+#include "tools/quorate/accept_loss.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/restores.hpp"
 #include "tools/quorate/restore/apply.hpp"
@@ -142,13 +142,13 @@ std::string backup_flags(const Source& backup) {
     if (!backup.place.empty()) flags += " --backup " + as_word(backup.place);
     for (const std::string& word : choice_words(backup))
         flags += " " + as_word(word);
-    return flags + give_up_option(backup.give_up);
+    return flags + accept_loss_option(backup.accepted_losses);
 }
 
 Result<void> consent_to(const SalvagePlan& plan, const RankedSource& chosen,
                         const SalvageArguments& arguments) {
     const std::string& name = chosen.source.name;
-    return check_consent(plan.details.at(name).losses, arguments.backup.give_up, name);
+    return check_consent(plan.details.at(name).losses, arguments.backup.accepted_losses, name);
 }
 
 }  // namespace
@@ -158,7 +158,7 @@ void add_backup_options(const Verb& verb, SalvageArguments& arguments) {
         "--backup", arguments.backup.place,
         "snapshot store or file to compare with the volumes; default: the cluster's store");
     add_choice_options(verb, arguments.backup);
-    add_give_up(verb, arguments.backup.give_up);
+    add_accept_loss(verb, arguments.backup.accepted_losses);
 }
 
 Result<void> print_salvage_plan(Remote& target, const SalvageArguments& arguments) {
@@ -210,7 +210,7 @@ Result<void> apply_salvage(const SalvageArguments& arguments) {
             std::cout << "making a snapshot of " << chosen->source.name << std::endl;
             auto source = QUORATE_TRY(with_cause(
                 FailureCause::other, reader.snapshot_of(plan.details.at(chosen->source.name))));
-            source.give_up = arguments.backup.give_up;
+            source.accepted_losses = arguments.backup.accepted_losses;
             QUORATE_TRY(status_without_quorum(*target));
             return apply_restore(
                 *target, reader.restores(),

@@ -27,11 +27,11 @@ Result<agent::RestoreSource> source_in_variables() {
     std::istringstream keys(variable("QUORATE_BEGIN_SIGNED_BY"));
     for (std::string key; keys >> key;)
         source.signers.push_back(key);
-    const auto consent = consent_of(variable("QUORATE_BEGIN_GIVE_UP"));
+    const auto consent = consent_of(variable("QUORATE_BEGIN_ACCEPT_LOSS"));
     if (!consent)
-        return refused(variable("QUORATE_BEGIN_GIVE_UP") + " names no kind of loss",
-                       "quorate.beginFrom.giveUp");
-    source.give_up = *consent;
+        return refused(variable("QUORATE_BEGIN_ACCEPT_LOSS") + " names no kind of loss",
+                       "quorate.beginFrom.acceptLoss");
+    source.accepted_losses = *consent;
     agent::MomentArguments arguments;
     if (const std::string time = variable("QUORATE_BEGIN_AT"); !time.empty()) arguments.time = time;
     if (const std::string key = variable("QUORATE_BEGIN_BEFORE_DELETE"); !key.empty())
@@ -55,7 +55,7 @@ Failure with_values_of_begin_from(Failure failure) {
     if (failure.cause == FailureCause::needs_key)
         failure.what +=
             " of kubectl quorate restore plan, or mount it and set quorate.beginFrom.identity";
-    return with_chart_value(std::move(failure), "quorate.beginFrom.giveUp");
+    return with_chart_value(std::move(failure), "quorate.beginFrom.acceptLoss");
 }
 
 // Waits for the API server: without the record nothing can be decided.

@@ -3,7 +3,7 @@
 //
 //     QUORATE_BEGIN_FROM        the store; empty: nothing is restored
 //     QUORATE_BEGIN_SNAPSHOT, _IDENTITY, _CLUSTER, _TIMELINE, _TO, _REVISION, _BEFORE_DELETE,
-//     _SIGNED_BY, _GIVE_UP      the options of `restore plan`; lists are separated by spaces
+//     _SIGNED_BY, _ACCEPT_LOSS      the options of `restore plan`; lists are separated by spaces
 //     QUORATE_BEGIN_EMPTY       "true": a new cluster may begin empty although the store of its
 //                               backups, QUORATE_BACKUP_STORE, has the data of another one
 //

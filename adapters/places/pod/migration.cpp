@@ -137,7 +137,7 @@ class StagedBeginning final : public migration::MigrationTarget {
     }
 
     Result<Ended> copy(migration::Source& source) override {
-        QUORATE_TRY(agreed_losses(source, state_.source.give_up));
+        QUORATE_TRY(agreed_losses(source, state_.source.accepted_losses));
         staging_.reset();
         staging_.emplace(QUORATE_TRY(agent::Staging::begin_in(folder_)));
         state_.revision = QUORATE_TRY(source.copy(staging_->snapshot()));
@@ -193,7 +193,7 @@ class StagedBeginning final : public migration::MigrationTarget {
     agent::SourceFacts facts() const {
         return {.title = state_.source.place,
                 .keeps_revisions = true,
-                .give_up = state_.source.give_up};
+                .accepted_losses = state_.source.accepted_losses};
     }
 
     const agent::Seed& seed_;
@@ -261,7 +261,7 @@ Result<void> PodMigration::begin(agent::AgentConfig& agent) {
         state.source.place =
             deployed_ ? "the deployed etcd" : kine_databases(seed_.volume).front().string();
     }
-    state.source.give_up = deployed_ ? deployed_->give_up : Consent{};
+    state.source.accepted_losses = deployed_ ? deployed_->accepted_losses : Consent{};
     QUORATE_TRY(files.write_state(state));
     QUORATE_TRY(remove_tree(seed_.volume.root / completed_note));
     log_progress("migrating " + state.source.place + " to etcd");
@@ -320,7 +320,7 @@ Result<bool> PodMigration::advance() {
     };
     StagedBeginning target(seed_, *store_, state, warn_);
     if (auto ended = run_migration_tasks(files, state, {{}, state.phase}, open, target); !ended)
-        return tl::unexpected(with_chart_value(ended.error(), "quorate.deployedEtcd.giveUp"));
+        return tl::unexpected(with_chart_value(ended.error(), "quorate.deployedEtcd.acceptLoss"));
     if (state.phase != MigrationPhase::done) return true;
     QUORATE_TRY(finish());
     return false;

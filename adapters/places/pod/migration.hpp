@@ -30,7 +30,7 @@ namespace quorate::pod {
 struct DeployedEtcd {
     std::vector<std::string> members;  // URLs for clients
     std::optional<etcd::Tls> tls;
-    Consent give_up = {};
+    Consent accepted_losses = {};
 };
 
 class PodMigration {

@@ -39,13 +39,13 @@ Result<std::optional<DeployedEtcd>> deployed_etcd(const vcluster::Config& config
     const std::filesystem::path keys = "/run/deployed-etcd";
     deployed.tls =
         etcd::Tls{keys / "etcd-ca.crt", keys / "etcd-server.crt", keys / "etcd-server.key"};
-    if (const char* words = std::getenv("QUORATE_DEPLOYED_GIVE_UP")) {
+    if (const char* words = std::getenv("QUORATE_DEPLOYED_ACCEPT_LOSS")) {
         const auto consent = consent_of(words);
         if (!consent)
             return refused(
                 "names an unknown kind of loss; use the words of the message that asked for it",
-                "quorate.deployedEtcd.giveUp");
-        deployed.give_up = *consent;
+                "quorate.deployedEtcd.acceptLoss");
+        deployed.accepted_losses = *consent;
     }
     return std::optional(deployed);
 }

@@ -101,7 +101,7 @@ release: {{ include "quorate.name" . }}
 {{- if $from.empty }}{{ $_ := set $variables "QUORATE_BEGIN_EMPTY" "true" }}{{ end }}
 {{- if $from.store }}
 {{- range $key, $name := dict "store" "FROM" "snapshot" "SNAPSHOT" "identity" "IDENTITY" "cluster" "CLUSTER" "timeline" "TIMELINE"
-      "at" "AT" "revision" "REVISION" "beforeDelete" "BEFORE_DELETE" "signedBy" "SIGNED_BY" "giveUp" "GIVE_UP" }}
+      "at" "AT" "revision" "REVISION" "beforeDelete" "BEFORE_DELETE" "signedBy" "SIGNED_BY" "acceptLoss" "ACCEPT_LOSS" }}
 {{- with get $from $key }}
 {{- $_ := set $variables (printf "QUORATE_BEGIN_%s" $name) (ternary (int64 . | toString) (toString .) (eq $key "revision")) }}
 {{- end }}

@@ -112,8 +112,8 @@ spec:
             {{- if include "quorate.migrates" . }}
             - name: QUORATE_DEPLOYED_ETCD
               value: {{ include "quorate.deployedMembers" . }}
-            {{- with (.Values.quorate.deployedEtcd).giveUp }}
-            - name: QUORATE_DEPLOYED_GIVE_UP
+            {{- with (.Values.quorate.deployedEtcd).acceptLoss }}
+            - name: QUORATE_DEPLOYED_ACCEPT_LOSS
               value: {{ . | quote }}
             {{- end }}
             {{- else if not .Values.quorate.deployedEtcd.abandoned }}

@@ -66,6 +66,12 @@ class Help(WithPrograms):
             self.assertEqual((done.returncode, done.stderr.count("\n")), (2, 1), done.stderr)
             self.assertEqual(re.findall(r"you may mean ([^;]*)", done.stderr), [meant] if meant else [])
 
+    def test_a_removed_option_names_its_successor(self):
+        for words, successor in ((["restore", "plan", "--give-up", "users"], "--accept-loss"),):
+            done = self.attempt("quorate", *words)
+            self.assertEqual((done.returncode, done.stderr.count("\n")), (2, 1), done.stderr)
+            self.assertIn("it is now " + successor, done.stderr)
+
     def test_an_empty_value_is_neither_zero_nor_the_default(self):
         for words in (["scale", ""], ["upgrade", "--etcd", "3.7", "--replica", ""], ["status", "--dir=", "-v"],
                       ["restore", "plan", "--snapshot", ""], ["restore", "plan", "--revision", ""],

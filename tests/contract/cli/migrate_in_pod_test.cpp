@@ -298,7 +298,7 @@ TEST(FromDeployedEtcdWithV2Keys, NothingMovesUntilTheyAreGivenUp) {
     }));
     Pods pod;
     ASSERT_FALSE(pod.start({url, ""}));
-    EXPECT_THAT(pod.said(), HasSubstr("set quorate.deployedEtcd.giveUp to v2-keys"));
+    EXPECT_THAT(pod.said(), HasSubstr("set quorate.deployedEtcd.acceptLoss to v2-keys"));
     EXPECT_FALSE(pod.has_etcd_data());
     EXPECT_TRUE(pod.start({url, "v2-keys"})) << pod.said();
 }

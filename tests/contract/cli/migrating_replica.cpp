@@ -1,7 +1,7 @@
 // A replica that migrates as that of a pod does, but keeps its record in files, so that tests need
 // no Kubernetes. It prints its notices and conditions.
 //
-//     migrating_replica DIR PORT_BASE ORDINAL ["URL ..." GIVE_UP [CA CERTIFICATE KEY]]
+//     migrating_replica DIR PORT_BASE ORDINAL ["URL ..." ACCEPT_LOSS [CA CERTIFICATE KEY]]
 #include <iostream>
 #include <set>
 #include <sstream>

@@ -35,7 +35,7 @@ struct RestoredData : testing::Test {
         const Staging staging = QUORATE_TRY(Staging::begin_upload(volume, operation));
         revisions::SnapshotWriter snapshot(staging.snapshot());
         QUORATE_TRY(snapshot.finish());
-        return staging.commit(job.seed, {.title = "monday", .give_up = consent});
+        return staging.commit(job.seed, {.title = "monday", .accepted_losses = consent});
     }
     void write_todays_data(bool has_authentication) const {
         std::filesystem::create_directories(volume.root / "etcd/member/snap");

@@ -40,7 +40,7 @@ TEST(ExitCode, OfEachCauseIsTheDocumentedOne) {
         {FailureCause::refusal, "refused by the cluster"},
         {FailureCause::too_early, "refused by the cluster"},
         {FailureCause::no_survivor, "refused by the cluster"},
-        {FailureCause::needs_consent, "--give-up"},
+        {FailureCause::needs_consent, "--accept-loss"},
         {FailureCause::journal, "a journal cannot be used"},
         {FailureCause::snapshot, "a snapshot is damaged"},
         {FailureCause::cancelled, "cancelled"},

@@ -18,7 +18,7 @@
 #include "adapters/servers/local_files.hpp"
 #include "adapters/status/findings.hpp"
 #include "core/rules/migration_takeover.hpp"
-#include "tools/quorate/give_up.hpp"
+#include "tools/quorate/accept_loss.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/migration/claim.hpp"
 #include "tools/quorate/migration/report.hpp"
@@ -126,8 +126,8 @@ class RunningCluster final : public migration::MigrationTarget {
             repeater_ = QUORATE_TRY(migration::Repeater::begin(source, to));
             return {};
         };
-        const AuthStep auth = QUORATE_TRY(
-            restore("copy of " + source.name(), write, state_.source.give_up, member.origin.epoch));
+        const AuthStep auth = QUORATE_TRY(restore(
+            "copy of " + source.name(), write, state_.source.accepted_losses, member.origin.epoch));
         const ServingMember leader = QUORATE_TRY(await_leader());
         leader_ = leader.client;
         filled_ = leader.origin.etcd_cluster;
@@ -336,8 +336,8 @@ class RunningCluster final : public migration::MigrationTarget {
             const auto staging = QUORATE_TRY(agent::Staging::begin_upload(seed.volume, request.id));
             QUORATE_TRY(write(staging.snapshot()));
             if (stop_requested()) return unavailable("the migration was interrupted", "");
-            return staging.commit(seed,
-                                  {.title = title, .keeps_revisions = true, .give_up = consent});
+            return staging.commit(
+                seed, {.title = title, .keeps_revisions = true, .accepted_losses = consent});
         };
         const AuthStep auth = QUORATE_TRY(stage());
         // Until the restore is done, the cluster may hold either copy.
@@ -437,8 +437,8 @@ class RequestedMigration {
                           "a newer plan has been made; run quorate migrate plan");
         if (request_.aborts) return abort();
         state_.then = request_.then;
-        for (const LossKind kind : request_.give_up)
-            state_.source.give_up.push_back(kind);
+        for (const LossKind kind : request_.accepted_losses)
+            state_.source.accepted_losses.push_back(kind);
         if (state_.phase == MigrationPhase::done) return completed();
         if (auto possible = check_apply(); !possible)
             return result(FailureCause::refusal, possible.error());
@@ -465,19 +465,19 @@ class RequestedMigration {
         if (may_be_closed(state_)) return {};
         migration::Source& opened = *QUORATE_TRY(source());
         QUORATE_TRY(must_take_writes(opened, state_.source));
-        QUORATE_TRY(agreed_losses(opened, state_.source.give_up));
+        QUORATE_TRY(agreed_losses(opened, state_.source.accepted_losses));
         return {};
     }
 
     migration::MigrationResult completed() const {
         if (!source_ || cluster_.writes_blocked_for() <= Span{})
             return success("the migration is complete");
-        return success(source_->name() + " is at revision " +
-                       std::to_string(state_.revision.value) +
-                       " and refuses writes; the new cluster has the same data" +
-                       (state_.source.give_up.empty() ? "" : " except for what was given up,") +
-                       " and was ready " + std::to_string(cluster_.writes_blocked_for().us / 1000) +
-                       " ms after writes were blocked");
+        return success(
+            source_->name() + " is at revision " + std::to_string(state_.revision.value) +
+            " and refuses writes; the new cluster has the same data" +
+            (state_.source.accepted_losses.empty() ? "" : " except for the accepted losses,") +
+            " and was ready " + std::to_string(cluster_.writes_blocked_for().us / 1000) +
+            " ms after writes were blocked");
     }
 
     migration::MigrationResult abort() {

@@ -8,7 +8,7 @@
 #include "adapters/json/text.hpp"
 #include "adapters/kube/store.hpp"
 #include "adapters/object_store/packing.hpp"
-#include "tools/quorate/give_up.hpp"
+#include "tools/quorate/accept_loss.hpp"
 #include "tools/quorate/kubernetes/backup_store.hpp"
 #include "tools/quorate/remote/by_kubectl.hpp"
 #include "tools/quorate/remote/owners_pods.hpp"
@@ -64,7 +64,7 @@ class KubectlRestores final : public Restores {
         if (source.moment.revision.value != 0)
             verb += " --revision " + std::to_string(source.moment.revision.value);
         if (!source.private_key.empty()) verb += " --identity " + source.private_key;
-        verb += give_up_option(source.give_up) + " --token " + planned.plan.token;
+        verb += accept_loss_option(source.accepted_losses) + " --token " + planned.plan.token;
         return remote_.command(verb, partial_restore_options(planned.partial));
     }
 
@@ -84,8 +84,8 @@ class KubectlRestores final : public Restores {
                              "--served=" + std::to_string(plan.served.value),
                              "--parents",
                              backup::to_json(plan.source.ancestry)};
-        if (const Consent& consent = plan.source.give_up; !consent.empty())
-            words.insert(words.end(), {"--give-up", words_of(consent)});
+        if (const Consent& consent = plan.source.accepted_losses; !consent.empty())
+            words.insert(words.end(), {"--accept-loss", words_of(consent)});
         const auto sent =
             cluster_.send(cluster_.pod(place.seed), words, packed.path(), upload_deadline);
         if (sent) return {};

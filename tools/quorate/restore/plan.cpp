@@ -49,7 +49,8 @@ Result<RestorePlan> read_restore_plan(const machine::Layout& layout) {
                          json.at("token"),
                          Epoch{json.value("epoch", std::uint64_t{0})},
                          json.value("without_quorum", false)};
-        plan.source.give_up = consent_of(json.value("give_up", "")).value_or(Consent{});
+        plan.source.accepted_losses =
+            consent_of(json.value("accepted_losses", "")).value_or(Consent{});
         plan.source.ancestry = backup::parse_ancestry(json.value("ancestry", ""));
         return plan;
     } catch (const nlohmann::json::exception& error) {
@@ -64,7 +65,7 @@ Result<void> write_restore_plan(const machine::Layout& layout, const RestorePlan
                                  {"identity", plan.source.private_key},
                                  {"sha256", plan.source.sha256},
                                  {"revision", plan.source.moment.revision.value},
-                                 {"give_up", words_of(plan.source.give_up)},
+                                 {"accepted_losses", words_of(plan.source.accepted_losses)},
                                  {"ancestry", backup::to_json(plan.source.ancestry)},
                                  {"name", plan.name},
                                  {"served", plan.served.value},

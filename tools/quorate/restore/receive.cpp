@@ -6,7 +6,7 @@
 #include "adapters/revisions/content.hpp"
 #include "adapters/revisions/import/archive.hpp"
 #include "adapters/seed/staged_source.hpp"
-#include "tools/quorate/give_up.hpp"
+#include "tools/quorate/accept_loss.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/restore/source.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
@@ -19,7 +19,7 @@ struct ReceiveArguments {
     std::uint64_t quota = 0;
     std::int64_t served = 0;
     std::string parents;
-    Consent give_up;
+    Consent accepted_losses;
 };
 
 Result<void> receive_from_input(const ReceiveArguments& arguments) {
@@ -35,7 +35,7 @@ Result<void> receive_from_input(const ReceiveArguments& arguments) {
     QUORATE_TRY(staging.commit(seed, {.title = "the snapshot",
                                       .served = Revision{arguments.served},
                                       .ancestry = backup::parse_ancestry(arguments.parents),
-                                      .give_up = arguments.give_up}));
+                                      .accepted_losses = arguments.accepted_losses}));
     return {};
 }
 
@@ -50,7 +50,7 @@ void add_restore_receive(const Verb& restore) {
     verb.add_option("--served", arguments->served, "the newest revision that clients have seen");
     verb.add_option("--parents", arguments->parents,
                     "the timelines that the snapshot is from, as JSON");
-    add_give_up(verb, arguments->give_up);
+    add_accept_loss(verb, arguments->accepted_losses);
     verb.runs([arguments]() -> Result<void> {
         if (default_dir() != kube::pod_run_dir)
             return bad_input("restore receive is for pods; kubectl quorate restore calls it");

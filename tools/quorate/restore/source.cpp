@@ -3,7 +3,7 @@
 #include "adapters/base/units.hpp"
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/clock/clock.hpp"
-#include "tools/quorate/give_up.hpp"
+#include "tools/quorate/accept_loss.hpp"
 
 namespace quorate::cli {
 namespace {

@@ -20,8 +20,8 @@
 #include "adapters/servers/hosts_file.hpp"
 #include "adapters/servers/network.hpp"
 #include "core/rules/etcd_versions.hpp"
+#include "tools/quorate/accept_loss.hpp"
 #include "tools/quorate/adopt/member_adoption.hpp"
-#include "tools/quorate/give_up.hpp"
 #include "tools/quorate/server/service.hpp"
 #include "tools/quorate/up/supervise.hpp"
 
@@ -246,7 +246,7 @@ void add_start_options(const Verb& verb, ServerArguments& arguments) {
         .excludes({"--server", "--datastore-endpoint"});
     verb.add_option("--snapshot", arguments.from.name, "snapshot in the store; default: the newest")
         .needs("--from");
-    add_give_up(verb, arguments.from.give_up).needs("--from");
+    add_accept_loss(verb, arguments.from.accepted_losses).needs("--from");
     add_source_options(verb, arguments.from, arguments.moment, "--from");
     verb.add_flag("--start-over", arguments.starts_over,
                   "use this machine again although its server was removed");

@@ -23,8 +23,8 @@
 #include "adapters/machine/file_lock.hpp"
 #include "adapters/metrics/backup.hpp"
 #include "tools/cli/duration.hpp"
+#include "tools/quorate/accept_loss.hpp"
 #include "tools/quorate/etcd_access.hpp"
-#include "tools/quorate/give_up.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/remote/local.hpp"
@@ -68,7 +68,7 @@ struct BackupFollowArguments {
     std::string spool;
     std::string workplace;
     bool snapshots_only = false;
-    Consent give_up;
+    Consent accepted_losses;
 };
 
 // Answers GET /metrics while the backup runs.
@@ -126,7 +126,7 @@ Result<ServingMember> member_without_loss(const BackupFollowArguments& arguments
     auto member = backup::member_at(arguments.endpoint, arguments.access, scratch);
     if (!member || !member->port) return member;
     const auto losses = loss_of_v2_keys(etcd::count_v2_keys(*member->port, seconds(30)));
-    QUORATE_TRY(check_consent(losses, arguments.give_up, arguments.endpoint));
+    QUORATE_TRY(check_consent(losses, arguments.accepted_losses, arguments.endpoint));
     return member;
 }
 
@@ -246,7 +246,7 @@ void add_backup_follow(const Verb& backup) {
                     "free space of twice the database size; not with --encrypt-to");
     verb.add_option("--etcd", arguments->etcd, "etcd binary for --drill; default: as for up")
         .needs("--drill");
-    add_give_up(verb, arguments->give_up).needs("--endpoint");
+    add_accept_loss(verb, arguments->accepted_losses).needs("--endpoint");
     verb.runs([arguments] { return follow(*arguments); });
 }
 

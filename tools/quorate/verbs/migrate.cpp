@@ -13,7 +13,7 @@
 #include "core/rules/migration_takeover.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/cli/umask.hpp"
-#include "tools/quorate/give_up.hpp"
+#include "tools/quorate/accept_loss.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/migration/on_machine.hpp"
 #include "tools/quorate/migration/report.hpp"
@@ -74,7 +74,7 @@ class MigrationCommand {
                                   in_dir(layout_));
         if (state.phase == MigrationPhase::done) return switch_when_done(state);
         // A request without --then would not wait for this command.
-        const bool joins = running && arguments_.source.give_up.empty() &&
+        const bool joins = running && arguments_.source.accepted_losses.empty() &&
                            (!attendance_ || !running->then.empty());
         QUORATE_TRY(joins ? watch(running->id) : ask_and_watch(false));
         // An earlier command has begun the switch, and was killed.
@@ -141,9 +141,14 @@ class MigrationCommand {
     }
 
     Result<void> ask_and_watch(bool aborts) {
-        migration::MigrationRequest request{
-            new_operation_id(),        arguments_.token,   aborts, arguments_.then,
-            arguments_.source.give_up, arguments_.timeout, {},     {}};
+        migration::MigrationRequest request{new_operation_id(),
+                                            arguments_.token,
+                                            aborts,
+                                            arguments_.then,
+                                            arguments_.source.accepted_losses,
+                                            arguments_.timeout,
+                                            {},
+                                            {}};
         add_surroundings(request);
         QUORATE_TRY(files_.submit(request));
         // The old store must get its writes back also if the new cluster does not start.
@@ -377,7 +382,7 @@ void add_migrate(const Verb& program) {
     applied.add_option("--then", take_then,
                        "command that starts the control plane with the new etcd; the old store is "
                        "closed only while a `migrate apply` waits to run it");
-    add_give_up(applied, arguments->source.give_up);
+    add_accept_loss(applied, arguments->source.accepted_losses);
     applied.add_option("--timeout", arguments->timeout, "how long to wait for each step")
         .show_default();
     applied.runs([arguments] { return MigrationCommand(*arguments).apply(); });

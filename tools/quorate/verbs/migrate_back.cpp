@@ -7,7 +7,7 @@
 #include "adapters/migration/etcd_source.hpp"
 #include "adapters/revisions/content.hpp"
 #include "adapters/revisions/import/kine_writer.hpp"
-#include "tools/quorate/give_up.hpp"
+#include "tools/quorate/accept_loss.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/agents.hpp"
@@ -22,7 +22,7 @@ struct BackArguments {
     std::string dir = default_dir();
     std::string to;
     std::string format = "sqlite";
-    Consent give_up;
+    Consent accepted_losses;
 };
 
 void print_written(const std::string& to, std::uint64_t keys, Revision revision, const char* use) {
@@ -60,7 +60,7 @@ Result<void> agree_to_export(const BackArguments& arguments, const ServingMember
     if (arguments.format == "sqlite" && users.enabled)
         losses.push_back(
             {LossKind::authentication, "has authentication on, which kine cannot have"});
-    return check_consent(losses, arguments.give_up, "the cluster");
+    return check_consent(losses, arguments.accepted_losses, "the cluster");
 }
 
 Result<void> back(const BackArguments& arguments) {
@@ -98,7 +98,7 @@ void add_migrate_back(const Verb& migrate) {
                     "sqlite: a state.db for kine; snapshot: for any etcd")
         .one_of({"sqlite", "snapshot"})
         .show_default();
-    add_give_up(verb, arguments->give_up);
+    add_accept_loss(verb, arguments->accepted_losses);
     verb.runs([arguments] { return back(*arguments); });
 }
 

@@ -18,7 +18,7 @@
 #include "adapters/places/machine/generations.hpp"
 #include "adapters/places/machine/setup.hpp"
 #include "adapters/revisions/users.hpp"
-#include "tools/quorate/give_up.hpp"
+#include "tools/quorate/accept_loss.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/migration/on_machine.hpp"
 #include "tools/quorate/migration/report.hpp"
@@ -186,7 +186,7 @@ void print_plan(const Trial& trial, const Capacity& capacity, const std::string&
                   << trial.users.roles.size() << ") are migrated; do not change them meanwhile\n";
     if (trial.auth == AuthStep::admit_agents) std::cout << agent::admission_in_words() << "\n";
     for (const Loss& loss : trial.losses)
-        std::cout << "will give up " << word_of(loss.kind) << ": " << loss.text << "\n";
+        std::cout << "will lose " << word_of(loss.kind) << ": " << loss.text << "\n";
     if (survey.short_leases > 0)
         std::cout << "a client uses leases of less than " << agent::to_text(migration::short_lease)
                   << "; stop it first, or the migration may fail and must be repeated\n";
@@ -301,9 +301,9 @@ Result<void> plan_migration(const PlanArguments& arguments) {
         QUORATE_TRY(as_input(open_other_store(state.source, scratch.path(), layout, member)));
     QUORATE_TRY(with_cause_by_kind(FailureCause::refusal, FailureCause::input,
                                    must_take_writes(*source, state.source)));
-    const auto losses = QUORATE_TRY(agreed_losses(*source, state.source.give_up));
+    const auto losses = QUORATE_TRY(agreed_losses(*source, state.source.accepted_losses));
     auto trial = QUORATE_TRY(try_copy(*source, layout));
-    QUORATE_TRY(check_consent(trial.losses, state.source.give_up, trial.source));
+    QUORATE_TRY(check_consent(trial.losses, state.source.accepted_losses, trial.source));
     trial.losses.insert(trial.losses.end(), losses.begin(), losses.end());
     if (!state.source.place.starts_with("mysql://")) trial.names.alike.clear();
     if (trial.names.has_reserved)
@@ -351,7 +351,7 @@ void add_migrate_plan(const Verb& migrate) {
         "plan", "shows what would be migrated, whether it fits, and how long it would take");
     verb.add_option("--dir", arguments->dir, "directory of the new cluster").show_default();
     add_source(verb, arguments->source).required();
-    add_give_up(verb, arguments->source.give_up);
+    add_accept_loss(verb, arguments->source.accepted_losses);
     add_output(verb, arguments->output);
     verb.runs([arguments] { return plan_migration(*arguments); });
 }

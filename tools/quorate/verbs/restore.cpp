@@ -9,7 +9,7 @@
 #include "adapters/base/files.hpp"
 #include "adapters/base/scratch.hpp"
 #include "tools/cli/duration.hpp"
-#include "tools/quorate/give_up.hpp"
+#include "tools/quorate/accept_loss.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/remote/last_words.hpp"
 #include "tools/quorate/remote/restores.hpp"
@@ -98,8 +98,9 @@ class RestoreCommand {
                 FailureCause::refusal,
                 "the cluster was restored or rebuilt after the plan was made; run quorate "
                 "restore plan");
-        const Consent& more = arguments_.source.give_up;
-        plan.source.give_up.insert(plan.source.give_up.end(), more.begin(), more.end());
+        const Consent& more = arguments_.source.accepted_losses;
+        plan.source.accepted_losses.insert(plan.source.accepted_losses.end(), more.begin(),
+                                           more.end());
         return apply_restore(target_, restores_, plan, timeout_);
     }
 
@@ -119,7 +120,7 @@ class RestoreCommand {
             return failure_of(FailureCause::refusal,
                               "the token does not match this snapshot and the current cluster; run "
                               "kubectl quorate restore plan");
-        QUORATE_TRY(check_consent(preview.losses, plan.source.give_up, plan.source.place));
+        QUORATE_TRY(check_consent(preview.losses, plan.source.accepted_losses, plan.source.place));
         plan.source.place = *scratch_ / "snapshot.db";
         return apply_restore(target_, restores_, plan, timeout_);
     }
@@ -159,7 +160,8 @@ class RestoreCommand {
         else  // the cluster may serve, so the plan alone would not explain the missing comparison
             warn(text_of(member.error()));
         if (!member) warn_if_no_agent_answers();
-        const auto agreed = check_consent(preview.losses, plan.source.give_up, plan.source.place);
+        const auto agreed =
+            check_consent(preview.losses, plan.source.accepted_losses, plan.source.place);
         if (agreed) bind_plan(plan, record_);
         QUORATE_TRY(keep_and_print(preview));
         return agreed;
@@ -210,7 +212,7 @@ class RestoreCommand {
 void add_source_content(const Verb& verb, RestoreArguments& arguments) {
     verb.add_option("--snapshot", arguments.source.name,
                     "snapshot in the store; default: the newest");
-    add_give_up(verb, arguments.source.give_up);
+    add_accept_loss(verb, arguments.source.accepted_losses);
     add_source_options(verb, arguments.source, arguments.moment);
     add_partial_restore_options(verb, arguments.partial);
 }
@@ -269,7 +271,7 @@ Verb add_restore_with_kept_plan(const Verb& program, NewLocator new_locator) {
     apply.add_option("source", arguments->source.place, "snapshot file, if plan prints it");
     apply.add_option("--identity", arguments->source.private_key,
                      "private key file, if plan prints it");
-    add_give_up(apply, arguments->source.give_up);
+    add_accept_loss(apply, arguments->source.accepted_losses);
     add_watch_time(apply, *arguments);
     arguments->locator->add_options(apply);
     return verb;

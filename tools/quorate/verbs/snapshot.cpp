@@ -25,7 +25,7 @@
 #include "adapters/seed/verify_snapshot.hpp"
 #include "core/rules/etcd_versions.hpp"
 #include "tools/cli/printable.hpp"
-#include "tools/quorate/give_up.hpp"
+#include "tools/quorate/accept_loss.hpp"
 #include "tools/quorate/print/output.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/target.hpp"
@@ -61,7 +61,7 @@ struct SnapshotArguments {
     bool yes = false;
     bool is_verbose = false;
     MomentArguments moment;
-    Consent give_up;
+    Consent accepted_losses;
 };
 
 std::string render_proof(const Manifest& one, Instant drilled_at) {
@@ -185,7 +185,8 @@ Result<void> get(const SnapshotArguments& arguments) {
     if (!prints && output.exists()) return bad_input(arguments.to + ": already exists");
     const auto got = fetch_source(source, to, warn);
     if (!got) return unusable(got.error());
-    if (auto agreed = check_consent(got->losses, arguments.give_up, arguments.store); !agreed) {
+    if (auto agreed = check_consent(got->losses, arguments.accepted_losses, arguments.store);
+        !agreed) {
         std::filesystem::remove(to, error);
         return agreed;
     }
@@ -299,7 +300,7 @@ void add_store_verbs(const Verb& verb, const std::shared_ptr<Locator>& locator) 
     got.add_option("name", arguments->source.name, "snapshot name; default: the newest");
     got.add_option("--to", arguments->to, "output file, or - for stdout").names_output().required();
     add_source_options(got, arguments->source, arguments->moment);
-    add_give_up(got, arguments->give_up);
+    add_accept_loss(got, arguments->accepted_losses);
     runs(got, get, [](const auto& a) {
         Words words = words_naming_snapshot("get", a);
         if (a.moment.time) words.insert(words.end(), {"--at", *a.moment.time});
@@ -307,7 +308,8 @@ void add_store_verbs(const Verb& verb, const std::shared_ptr<Locator>& locator) 
             words.insert(words.end(), {"--revision", std::to_string(*a.moment.revision)});
         if (a.moment.deleted_key)
             words.insert(words.end(), {"--before-delete", *a.moment.deleted_key});
-        if (!a.give_up.empty()) words.insert(words.end(), {"--give-up", words_of(a.give_up)});
+        if (!a.accepted_losses.empty())
+            words.insert(words.end(), {"--accept-loss", words_of(a.accepted_losses)});
         words.insert(words.end(), {"--to", a.to});
         return words;
     });

@@ -8,8 +8,8 @@
 #include "adapters/base/scratch.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/seed/stopped_member.hpp"
+#include "tools/quorate/accept_loss.hpp"
 #include "tools/quorate/etcd_access.hpp"
-#include "tools/quorate/give_up.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/print/output.hpp"
 #include "tools/quorate/print/render.hpp"
@@ -27,7 +27,7 @@ struct CreateArguments : TargetArguments {
     std::string keep;
     std::vector<std::string> public_keys;
     std::string output = "text";
-    Consent give_up;
+    Consent accepted_losses;
     // Instead of the cluster.
     std::string endpoint;
     backup::EtcdAccess access;
@@ -64,7 +64,7 @@ Result<void> create_snapshot(const CreateArguments& arguments,
     const auto protection = QUORATE_TRY(as_input(protection_of(member, arguments.public_keys)));
     if (const auto& port = member.port) {
         const auto losses = loss_of_v2_keys(etcd::count_v2_keys(*port, seconds(30)));
-        QUORATE_TRY(check_consent(losses, arguments.give_up, port->url));
+        QUORATE_TRY(check_consent(losses, arguments.accepted_losses, port->url));
     }
     const Instant began = clock::since_boot();
     const auto made =
@@ -116,7 +116,7 @@ Result<void> create_from_any_etcd(const CreateArguments& arguments) {
         return arguments.data.empty()
                    ? backup::member_at(arguments.endpoint, arguments.access, scratch.path())
                    : agent::member_of_files(arguments.data, arguments.etcd, scratch.path(),
-                                            arguments.give_up);
+                                            arguments.accepted_losses);
     });
 }
 
@@ -146,7 +146,7 @@ void add_create_also_of_any_etcd(const Verb& snapshot, NewLocator new_locator) {
         .excludes({"--endpoint"});
     verb.add_option("--etcd", arguments->etcd, "etcd binary for --data; default: as for up")
         .needs("--data");
-    add_give_up(verb, arguments->give_up);
+    add_accept_loss(verb, arguments->accepted_losses);
     add_new_snapshot(verb, *arguments);
     verb.runs([arguments] { return create_from_any_etcd(*arguments); });
 }

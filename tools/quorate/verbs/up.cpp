@@ -24,7 +24,7 @@
 #include "core/base/limits.hpp"
 #include "core/rules/etcd_versions.hpp"
 #include "tools/cli/printable.hpp"
-#include "tools/quorate/give_up.hpp"
+#include "tools/quorate/accept_loss.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/restore/source.hpp"
 #include "tools/quorate/up/checks.hpp"
@@ -267,7 +267,7 @@ void add_up(const Verb& program) {
     verb.add_option("--snapshot", arguments->from.name,
                     "snapshot in the store; default: the newest")
         .needs("--from");
-    add_give_up(verb, arguments->from.give_up).needs("--from");
+    add_accept_loss(verb, arguments->from.accepted_losses).needs("--from");
     add_source_options(verb, arguments->from, arguments->moment, "--from");
     verb.add_flag("--begin-empty", arguments->begins_empty,
                   "create an empty cluster although its backup store has another cluster's data")

@@ -1,7 +1,7 @@
-#include "tools/quorate/give_up.hpp"
+#include "tools/quorate/accept_loss.hpp"
 
 namespace quorate::cli {
-Option add_give_up(const Verb& verb, Consent& consent) {
+Option add_accept_loss(const Verb& verb, Consent& consent) {
     std::vector<std::string> words;
     for (const LossKind kind : loss_kinds)
         words.emplace_back(word_of(kind));
@@ -9,14 +9,14 @@ Option add_give_up(const Verb& verb, Consent& consent) {
         if (const auto kind = loss_kind_of(word)) consent.push_back(*kind);
     };
     return verb
-        .add_list("--give-up", take,
+        .add_list("--accept-loss", take,
                   "accept the loss of what cannot be carried over; the command names it and "
                   "stops without this option")
         .one_of(words);
 }
 
-std::string give_up_option(const Consent& consent) {
-    return consent.empty() ? "" : " --give-up " + words_of(consent);
+std::string accept_loss_option(const Consent& consent) {
+    return consent.empty() ? "" : " --accept-loss " + words_of(consent);
 }
 
 }  // namespace quorate::cli

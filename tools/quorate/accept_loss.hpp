@@ -1,4 +1,4 @@
-// The option --give-up, by which a person agrees to a loss (core/rules/backup/losses.hpp).
+// The option --accept-loss, by which a person agrees to a loss (core/rules/backup/losses.hpp).
 #pragma once
 
 #include <string>
@@ -12,9 +12,9 @@
 namespace quorate::cli {
 
 // `consent` must live until the verb runs.
-Option add_give_up(const Verb& verb, Consent& consent);
+Option add_accept_loss(const Verb& verb, Consent& consent);
 
-// " --give-up users,log", for a command that is printed; empty without consent.
-std::string give_up_option(const Consent& consent);
+// " --accept-loss users,log", for a command that is printed; empty without consent.
+std::string accept_loss_option(const Consent& consent);
 
 }  // namespace quorate::cli
