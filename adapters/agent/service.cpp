@@ -144,7 +144,7 @@ struct Service::Shared {
             const auto made = recovery_plan(state);
             if (!made || made->token != token)
                 return refused(
-                    spell(prompt, {"the token does not match the current plan; review it",
+                    spell(prompt, {"the plan id does not match the current plan; review it",
                                    StepAction{ActionKind::plan_recovery}}),
                     "recover");
             if (state.facts.desired && survivor_is_scaled_away(*made, *state.facts.desired)) {

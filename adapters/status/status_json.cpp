@@ -361,7 +361,7 @@ struct JsonFields<RecoveryOffer> {
         field("gone", x.plan.gone);
         field("may_lose", x.plan.may_lose);
         field("revision_raised_by", x.plan.bump);
-        field("token", x.plan.token);
+        field("plan_id", x.plan.token);
         field("blocked_by", x.blocked_by);
         field("no_contact_for_us", x.no_contact_for);
         field("unusable", x.unusable);

@@ -204,7 +204,7 @@ def life(options):
             quorate("snapshot", "create", "file://" + store)
         with step(figures, "restore", cluster):
             plan = json.loads(quorate("restore", "plan", "file://" + store, "--output", "json", to=subprocess.PIPE))
-            quorate("restore", "apply", "--token", plan["token"], "--timeout", "1h")
+            quorate("restore", "apply", "--approve", plan["plan_id"], "--timeout", "1h")
         quorate("set-aside", "purge", "--older-than", "0s", "--force")
         shutil.rmtree(store)
         cluster.steady()

@@ -121,7 +121,7 @@ def migrate(options, database, cluster):
         writer = stack.enter_context(running(
             [options.build / CLIENT, "write", address, variables["ETCDCTL_ENDPOINTS"], done, str(options.rate)],
             env={**os.environ, **variables}, stdout=subprocess.PIPE))
-        steps = timed_steps(quorate("migrate", "apply", "--token", plan["token"], "--then", f"touch {done}"))
+        steps = timed_steps(quorate("migrate", "apply", "--approve", plan["plan_id"], "--then", f"touch {done}"))
         return steps, json.loads(writer.communicate()[0])
 
 

@@ -91,8 +91,8 @@ class Shapes(WithOwnersEtcd):
         self.adopt()
         self.a.must("install -d -o etcd /var/lib/etcd/store; quorate snapshot create file:///var/lib/etcd/store")
         self.etcdctl("put greeting overwritten")
-        token = systemd_test.token_in(self.a.must("quorate restore plan file:///var/lib/etcd/store"))
-        self.a.must(f"quorate restore apply --token {token}")
+        plan_id = systemd_test.plan_id_in(self.a.must("quorate restore plan file:///var/lib/etcd/store"))
+        self.a.must(f"quorate restore apply --approve {plan_id}")
         self.await_steady()
         self.undo()
         self.assert_key_is_kept()
@@ -120,8 +120,8 @@ class Shapes(WithOwnersEtcd):
         self.assertIn("/etc/owner/own.crt ends in", self.a.attempt("quorate status").stdout)
         self.a.must("install -d -o etcd /var/lib/etcd/store; quorate snapshot create file:///var/lib/etcd/store")
         self.etcdctl("put greeting overwritten")
-        token = systemd_test.token_in(self.a.must("quorate restore plan file:///var/lib/etcd/store"))
-        self.a.must(f"quorate restore apply --token {token}")
+        plan_id = systemd_test.plan_id_in(self.a.must("quorate restore plan file:///var/lib/etcd/store"))
+        self.a.must(f"quorate restore apply --approve {plan_id}")
         self.await_steady()
         self.assert_key_is_kept()
         self.assertEqual(self.etcdctl("user list"), users)
@@ -144,7 +144,7 @@ class Shapes(WithOwnersEtcd):
             server.must(f"systemctl stop etcd; rm -rf {DATA}/member")
         for server in self.servers:
             server.must("systemctl --no-block restart etcd")
-        plan = until("a plan", lambda: re.search(r"--token \S+", self.a.attempt("quorate recover plan").stdout))
+        plan = until("a plan", lambda: re.search(r"--approve \S+", self.a.attempt("quorate recover plan").stdout))
         self.a.must(f"quorate recover apply {plan.group(0)}")
         self.await_steady()
         self.assert_key_is_kept()
@@ -263,7 +263,7 @@ class NewMembers(WithOwnersEtcd):
         # By name it is the third member now, and it has the second ordinal.
         self.undo([self.b])
         token = join_token_of(self.a)
-        self.b.must(printed_command(self.b.must("quorate adopt plan")).replace("--join-token JOIN-TOKEN", token))
+        self.b.must(printed_command(self.b.must("quorate adopt plan")).replace("--token TOKEN", token))
         self.await_voters(["pg_a", "pg_c", "z"])
         self.assert_client_lost_nothing()
 
@@ -292,7 +292,7 @@ class NewMembers(WithOwnersEtcd):
             self.write_plain_unit(self.c, **changes)
             self.assert_refused(self.c, add, text)
         self.write_plain_unit(self.c)
-        self.assert_refused(self.c, re.sub("--join-token .*", "--join-token 0123456789abcdef", add), "token")
+        self.assert_refused(self.c, re.sub("--token .*", "--token 0123456789abcdef", add), "token")
         self.assertIn("quorate adopt add", self.c.attempt(
             re.sub("adopt add --unit \\S+", "server install --etcd /usr/local/bin/etcd", add).replace("join-", "")).stderr)
         self.c.must("quorate adopt add --unit etcd --cluster-init")
@@ -393,7 +393,7 @@ class PlainCluster(WithOwnersEtcd):
         self.c.must("sed -i s/pg_c/pg_x/ /etc/default/etcd; systemctl restart etcd")
         self.assert_refused(self.a, apply, "its members have changed")
         self.adopt([self.a])
-        self.assert_refused(self.b, "quorate adopt plan | grep -o 'quorate adopt apply --token [0-9a-f]*' | sh", "--join-token")
+        self.assert_refused(self.b, "quorate adopt plan | grep -o 'quorate adopt apply --approve [0-9a-f]*' | sh", "--token")
 
     def test_halfway_a_member_that_is_off_keeps_its_place(self):
         members = self.member_list()
@@ -410,10 +410,10 @@ class PlainCluster(WithOwnersEtcd):
         self.assertEqual(self.member_list(), members)
 
     def test_a_member_with_other_urls_than_at_first_is_not_restarted(self):
-        token = re.search(r"--join-token \S+", self.adopt([self.a])).group(0)
+        token = re.search(r"--token \S+", self.adopt([self.a])).group(0)
         self.b.must("sed -i '/ADVERTISE_CLIENT/s/10.77.0.2/b/' /etc/default/etcd; systemctl restart etcd")
         etcd = self.b.must("pgrep --exact etcd")
-        done = self.b.attempt(printed_command(self.b.must("quorate adopt plan")).replace("--join-token JOIN-TOKEN", token))
+        done = self.b.attempt(printed_command(self.b.must("quorate adopt plan")).replace("--token TOKEN", token))
         self.assertIn("has other URLs", done.stderr)
         self.assertEqual(self.b.must(f"test ! -e {DROP_IN}; pgrep --exact etcd"), etcd)
 
@@ -470,9 +470,9 @@ class PlainCluster(WithOwnersEtcd):
         until("the new member", lambda: self.d.attempt(
             self.client_settings + "etcdctl member add pg_b --peer-urls http://b:2380").returncode == 0)
         self.b.must("sed -i s/=new/=existing/ /etc/default/etcd; systemctl start etcd")
-        token = re.search(r"--join-token \S+", others).group(0)
+        token = re.search(r"--token \S+", others).group(0)
         for server in (self.b, self.c):
-            server.must(printed_command(server.must("quorate adopt plan")).replace("--join-token JOIN-TOKEN", token))
+            server.must(printed_command(server.must("quorate adopt plan")).replace("--token TOKEN", token))
         self.await_steady()
 
     def test_adopted_members_outlast_a_power_cut_a_new_package_and_the_loss_of_all_files(self):
@@ -516,7 +516,7 @@ class PlainCluster(WithOwnersEtcd):
             server = draws.choice([one for one in self.servers if one not in adopted])
             apply = printed_command(server.must("quorate adopt plan"))
             if adopted:
-                apply = apply.replace("--join-token JOIN-TOKEN", join_token_of(adopted[0]))
+                apply = apply.replace("--token TOKEN", join_token_of(adopted[0]))
             killed(server, apply)
             if draws.random() < 0.3:
                 give_back(server)

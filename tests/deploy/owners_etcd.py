@@ -180,7 +180,7 @@ class WithOwnersEtcd(WithMachines):
 
 
 def join_token_of(server):
-    return re.search(r"--join-token \S+", server.must("quorate token create")).group(0)
+    return re.search(r"--token \S+", server.must("quorate token create")).group(0)
 
 
 def printed_command(text):

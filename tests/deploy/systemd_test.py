@@ -45,8 +45,8 @@ def commands_in(page, heading):
     return [line.split("  #")[0].strip() for line in block.replace("\\\n", "").splitlines()]
 
 
-def token_in(printed):
-    return re.search(r"--token (\S+)", printed).group(1)
+def plan_id_in(printed):
+    return re.search(r"--approve (\S+)", printed).group(1)
 
 
 def own_control_groups():
@@ -259,7 +259,7 @@ class InstalledServers(WithMachines):
         for line in commands_in("README.md", "## Three machines, three commands"):
             name, command = line.split("$ ")
             printed = self.machines[name].must(command.replace("TOKEN", token))
-            token = token or token_in(printed)
+            token = token or re.search(r"--token (\S+)", printed).group(1)
         self.add_client_and_write()
 
     @staticmethod
@@ -339,8 +339,8 @@ class InstalledServers(WithMachines):
         self.etcdctl("put greeting overwritten")
         self.b.must("quorate set quota=3GiB")
         self.c.must("quorate certificates rotate --ca")
-        token = token_in(self.a.must("quorate restore plan file:///srv/store"))
-        self.a.must(f"quorate restore apply --token {token}")
+        plan_id = plan_id_in(self.a.must("quorate restore plan file:///srv/store"))
+        self.a.must(f"quorate restore apply --approve {plan_id}")
         self.await_voters("abc")
         self.assertEqual(self.c.must(f"{self.client_settings}\netcdctl get greeting --print-value-only"), "hello\n")
 
@@ -361,8 +361,8 @@ class InstalledServers(WithMachines):
         self.c.cut_power()
         give_up, plan, apply = commands_in("docs/servers/failures.md", "## A majority is lost")
         until("the loss to be accepted", lambda: self.a.attempt(give_up).returncode == 0)
-        printed = until("a plan", lambda: "--token" in (text := self.a.attempt(plan).stdout) and text)
-        self.a.must(apply.replace("--token T", "--token " + token_in(printed)))
+        printed = until("a plan", lambda: "--approve" in (text := self.a.attempt(plan).stdout) and text)
+        self.a.must(apply.replace("--approve ID", "--approve " + plan_id_in(printed)))
         self.b.boot()
         self.c.boot()
         self.await_voters("abc")

@@ -132,7 +132,7 @@ TEST_F(NamedClients, CanBePutRightAfterARestore) {
     must({"client", "remove", "k3s"});
     must({"client", "add", "shop", "--prefix", "/shop/"});
     const auto plan = nlohmann::json::parse(must({"restore", "plan", store, "--output", "json"}));
-    must({"restore", "apply", "--token", plan["token"]});
+    must({"restore", "apply", "--approve", plan["plan_id"]});
 
     const Ran listed = cluster.command({"client", "list", "--output", "json"});
     const auto clients = nlohmann::json::parse(listed.out);
@@ -242,7 +242,7 @@ TEST_F(EtcdWithPassword, IsMigrated) {
     const auto plan =
         nlohmann::json::parse(must({"migrate", "plan", url, "--user", "root", "--password-file",
                                     password_file, "--output", "json"}));
-    must({"migrate", "apply", "--token", plan["token"]});
+    must({"migrate", "apply", "--approve", plan["plan_id"]});
     EXPECT_EQ(as_administrator("etcdctl get /a --print-value-only").out, "x\n");
     EXPECT_NE(etcdctl("--user root:s3cret put /a y").status, 0) << "the old store is closed";
 }

@@ -102,7 +102,7 @@ TEST_P(ControlPlaneOnKine, MovesIntoEtcdUnderLoad) {
     ASSERT_TRUE(load.goes_on());
 
     const Ran moved =
-        cluster.command({"migrate", "apply", "--token", plan_migration(cluster, *database)});
+        cluster.command({"migrate", "apply", "--approve", plan_migration(cluster, *database)});
     const Instant applied = clock::since_boot();
     ASSERT_EQ(moved.status, 0) << moved.out << moved.err;
     const Instant switched = restart_api_server(cluster);

@@ -51,7 +51,8 @@ struct MigrationSources : testing::Test {
         return nlohmann::json::parse(planned.out);
     }
     void migrate(const Cluster& cluster) const {
-        const Ran moved = cluster.command({"migrate", "apply", "--token", plan(cluster)["token"]});
+        const Ran moved =
+            cluster.command({"migrate", "apply", "--approve", plan(cluster)["plan_id"]});
         EXPECT_EQ(moved.status, 0) << moved.err;
     }
     void expect_refusal(const Cluster& cluster, const std::string& words) const {
@@ -153,7 +154,7 @@ TEST_F(MigrationSources, AClusterOfQuorateStaysClosedUntilAbort) {
         {"migrate", "plan", address, "--cert-dir", source.layout().pki(), "--output", "json"});
     ASSERT_EQ(planned.status, 0) << planned.err;
     const Ran moved = cluster.command(
-        {"migrate", "apply", "--token", nlohmann::json::parse(planned.out)["token"]});
+        {"migrate", "apply", "--approve", nlohmann::json::parse(planned.out)["plan_id"]});
     ASSERT_EQ(moved.status, 0) << moved.err;
     EXPECT_NE(source.await_parked().dump().find("a migration"), std::string::npos);
     EXPECT_TRUE(source.command({"status"}).out.starts_with("parked: closed by a migration"));

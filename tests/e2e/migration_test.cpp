@@ -71,7 +71,7 @@ struct Migration : testing::TestWithParam<test::DatabaseKind> {
             cluster.command({"migrate", "plan", database->address(), "--password-file",
                              database->password_file().string(), "--output", "json"});
         EXPECT_EQ(planned.status, 0) << planned.err;
-        return Json::parse(planned.out)["token"];
+        return Json::parse(planned.out)["plan_id"];
     }
 
     const test::TempDir dir;
@@ -89,7 +89,7 @@ TEST_P(Migration, EveryRevisionOfKineStaysWhileClientsWrite) {
     std::vector<std::unique_ptr<ApiServer>> clients;
     for (int number : {1, 2, 3})
         clients.push_back(std::make_unique<ApiServer>(kine, number));
-    const Ran moved = cluster.command({"migrate", "apply", "--token", token(cluster), "--then",
+    const Ran moved = cluster.command({"migrate", "apply", "--approve", token(cluster), "--then",
                                        "touch " + (dir / "restarted").string()});
     ASSERT_EQ(moved.status, 0) << moved.err << cluster.picture();
     for (auto& client : clients)
@@ -118,10 +118,10 @@ TEST(MigrationTarget, ThatHoldsKeysByNowIsLeftAsItIs) {
     Cluster cluster({.replicas = 1, .policy = "parallel", .set = {}});
     const std::string source = "sqlite:" + (dir / "state.db").string();
     const Ran planned = cluster.command({"migrate", "plan", source, "--output", "json"});
-    const std::string token = Json::parse(planned.out)["token"];
+    const std::string token = Json::parse(planned.out)["plan_id"];
     ASSERT_TRUE(std::holds_alternative<Revision>(
         cluster.serving_client()->put("/early", "x", seconds(30))));
-    EXPECT_EQ(cluster.command({"migrate", "apply", "--token", token}).status, 5);
+    EXPECT_EQ(cluster.command({"migrate", "apply", "--approve", token}).status, 5);
     EXPECT_EQ(
         std::get<std::optional<std::string>>(cluster.serving_client()->get("/early", seconds(30))),
         "x");
@@ -161,10 +161,11 @@ TEST_P(MigrationAtRandom, EndsByItselfAfterAKill) {
         Cluster cluster({.replicas = replicas, .policy = "parallel", .set = {}});
         const Ran planned = cluster.command({"migrate", "plan", source, "--output", "json"});
         ASSERT_EQ(planned.status, 0) << planned.err;
-        const std::string token = Json::parse(planned.out)["token"];
+        const std::string token = Json::parse(planned.out)["plan_id"];
         const std::filesystem::path switched = dir / ("switched-" + std::to_string(round));
-        Cluster::Words words{quorate_binary(),       "migrate", "apply", "--token", token, "--dir",
-                             cluster.layout().root()};
+        Cluster::Words words{
+            quorate_binary(),       "migrate", "apply", "--approve", token, "--dir",
+            cluster.layout().root()};
         if (GetParam() != Victim::command)
             words.insert(words.end(), {"--then", "touch " + switched.string()});
         Process apply(words, dir / "apply.log");
@@ -193,7 +194,7 @@ TEST_P(MigrationAtRandom, EndsByItselfAfterAKill) {
         if (!is_done) continue;  // the next round writes to the old store
         cluster.await_steady(replicas);
         ASSERT_EQ(keys_in(cluster), kine.keys());
-        ASSERT_EQ(cluster.command({"migrate", "abort", "--token", token}).status, 0);
+        ASSERT_EQ(cluster.command({"migrate", "abort", "--approve", token}).status, 0);
     }
     EXPECT_TRUE(kine.write(key, "put " + key + " last"));
 }

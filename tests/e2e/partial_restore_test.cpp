@@ -28,8 +28,8 @@ struct PartialRestore : testing::Test {
     }
     Ran apply(const Ran& planned) const {
         if (planned.status != 0) return planned;
-        const std::string token = nlohmann::json::parse(planned.out).at("token");
-        return cluster->command({"restore", "apply", "--token", token});
+        const std::string token = nlohmann::json::parse(planned.out).at("plan_id");
+        return cluster->command({"restore", "apply", "--approve", token});
     }
     std::string value_of(const std::string& key) const {
         const auto answer = cluster->serving_client()->get(key, seconds(30));
@@ -80,7 +80,7 @@ TEST_F(PartialRestore, OverwritesAKeyOnlyWithConsentToItsCurrentValue) {
     const Ran while_absent = plan({"--key", "a"});
     cluster->put("a", "again");
     EXPECT_EQ(apply(while_absent).status, 5);
-    EXPECT_TRUE(nlohmann::json::parse(plan({"--key", "a"}).out)["token"].is_null());
+    EXPECT_TRUE(nlohmann::json::parse(plan({"--key", "a"}).out)["plan_id"].is_null());
     const Ran outdated = plan({"--key", "a", "--overwrite"});
     cluster->put("a", "newer");
     EXPECT_EQ(apply(outdated).status, 5);

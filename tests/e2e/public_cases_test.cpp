@@ -110,8 +110,8 @@ TEST_F(PublicCases, Rancher42472OnlyThePlannedContentIsRestored) {
     cluster.put("a", "value");
     fs::remove(plain);
     cluster.serving_client()->snapshot(plain, seconds(30));
-    const std::string token = nlohmann::json::parse(plan.out)["token"];
-    const Ran applied = cluster.command({"restore", "apply", "--token", token});
+    const std::string token = nlohmann::json::parse(plan.out)["plan_id"];
+    const Ran applied = cluster.command({"restore", "apply", "--approve", token});
     EXPECT_EQ(applied.status, 7);
     EXPECT_NE(applied.err.find("plan the restore again"), std::string::npos) << applied.err;
     EXPECT_EQ(get(cluster, "a"), "value");
@@ -214,8 +214,8 @@ TEST_F(PublicCases, Rancher18599TheSourceStaysAsItIs) {
     const std::string before = text_of(plain);
     const Ran plan = cluster.command({"restore", "plan", plain, "--output", "json"});
     ASSERT_EQ(plan.status, 0) << plan.err;
-    const Ran applied =
-        cluster.command({"restore", "apply", "--token", nlohmann::json::parse(plan.out)["token"]});
+    const Ran applied = cluster.command(
+        {"restore", "apply", "--approve", nlohmann::json::parse(plan.out)["plan_id"]});
     ASSERT_EQ(applied.status, 0) << applied.err;
     EXPECT_TRUE(text_of(plain) == before);
     cluster.stop_all();

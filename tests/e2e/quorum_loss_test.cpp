@@ -45,12 +45,12 @@ struct QuorumLoss : Lifecycle {
         const nlohmann::json made = plan();
         ASSERT_TRUE(made.is_object());
         EXPECT_EQ(made["survivors"][0]["ordinal"], survivor);
-        const Ran stale = cluster().command({"recover", "apply", "--token", "0123456789ab"});
+        const Ran stale = cluster().command({"recover", "apply", "--approve", "0123456789ab"});
         EXPECT_NE(stale.status, 0);
         EXPECT_EQ(stale.err.rfind("quorate: replica ", 0), 0U) << stale.err;
         EXPECT_EQ(stale.err.find(".sock"), std::string::npos) << stale.err;
-        const Ran applied =
-            cluster().command({"recover", "apply", "--token", made["token"].get<std::string>()});
+        const Ran applied = cluster().command(
+            {"recover", "apply", "--approve", made["plan_id"].get<std::string>()});
         EXPECT_EQ(applied.status, 0) << applied.err;
         cluster().await("the next epoch", [&] { return cluster().record().epoch == Epoch{2}; });
         cluster().await_steady(3);
@@ -95,8 +95,8 @@ TEST_F(LongQuorumLoss, TwoVolumesGoneReplicaZeroAmongThemNeedsTheToolThatRebuild
     if (etcd_release()->version >= Version{3, 6, 0}) {
         const nlohmann::json made = plan();
         EXPECT_NE(made["blocked_by"].get<std::string>().find("etcdutl"), std::string::npos);
-        const Ran applied =
-            cluster().command({"recover", "apply", "--token", made["token"].get<std::string>()});
+        const Ran applied = cluster().command(
+            {"recover", "apply", "--approve", made["plan_id"].get<std::string>()});
         EXPECT_NE(applied.err.find("etcdutl"), std::string::npos) << applied.err;
         EXPECT_EQ(cluster().record().rebuild, std::nullopt);
         fs::copy_file(etcd_release()->etcd.parent_path() / "etcdutl",

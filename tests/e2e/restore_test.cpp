@@ -55,10 +55,10 @@ class Restore : public Lifecycle {
         return nlohmann::json::parse(ran.out, nullptr, false);
     }
     Ran apply(const std::string& token) {
-        return cluster().command({"restore", "apply", "--token", token});
+        return cluster().command({"restore", "apply", "--approve", token});
     }
     Cluster::Words apply_words(const std::string& token) {
-        return {quorate_binary(),         "restore", "apply", "--token", token, "--dir",
+        return {quorate_binary(),         "restore", "apply", "--approve", token, "--dir",
                 cluster().layout().root()};
     }
     bool restore_runs() {
@@ -107,7 +107,7 @@ TEST_F(Restore, DoesWhatItsPlanSays) {
     EXPECT_EQ(apply("0123456789ab").status, 5);
     expect_today();
 
-    const Ran done = apply(shown["token"]);
+    const Ran done = apply(shown["plan_id"]);
     ASSERT_EQ(done.status, 0) << done.err;
     cluster().await_steady(3);
     expect_restored();
@@ -117,20 +117,20 @@ TEST_F(Restore, DoesWhatItsPlanSays) {
     EXPECT_TRUE(cluster().has_set_aside(0, "replaced-by-restore"));
     for (const int other : {1, 2})
         EXPECT_FALSE(cluster().set_aside(other).empty()) << "today's data of replica " << other;
-    EXPECT_EQ(apply(shown["token"]).status, 5) << "the plan is carried out";
+    EXPECT_EQ(apply(shown["plan_id"]).status, 5) << "the plan is carried out";
     await_no_copies();
 }
 
 // The db that was set aside lacks the checksum of a snapshot.
 TEST_F(Restore, CanBeUndoneWithTheDataThatItSetAside) {
     begin(1);
-    ASSERT_EQ(apply(plan()["token"]).status, 0);
+    ASSERT_EQ(apply(plan()["plan_id"]).status, 0);
     expect_restored();
     const fs::path former = cluster().volume(0) / "set-aside" / cluster().set_aside(0).front();
     const Ran shown =
         cluster().command({"restore", "plan", former / "member/snap/db", "--output", "json"});
     ASSERT_EQ(shown.status, 0) << shown.err;
-    const Ran undone = apply(nlohmann::json::parse(shown.out)["token"]);
+    const Ran undone = apply(nlohmann::json::parse(shown.out)["plan_id"]);
     ASSERT_EQ(undone.status, 0) << undone.err;
     expect_today();
 }
@@ -138,7 +138,7 @@ TEST_F(Restore, CanBeUndoneWithTheDataThatItSetAside) {
 TEST_F(Restore, EndsWithoutItsCommandAlsoWhenItsSeedIsKilled) {
     begin(3);
     std::ofstream{held};
-    Process killed(apply_words(plan()["token"]), dir / "apply.log");
+    Process killed(apply_words(plan()["plan_id"]), dir / "apply.log");
     await_request();
     killed.kill();
     cluster().kill_agent(0);
@@ -150,7 +150,7 @@ TEST_F(Restore, EndsWithoutItsCommandAlsoWhenItsSeedIsKilled) {
 TEST_F(Restore, IsOnlyWatchedWhenItsCommandIsRepeated) {
     begin(1);
     std::ofstream{held};
-    const std::string token = plan()["token"];
+    const std::string token = plan()["plan_id"];
     Process first(apply_words(token), dir / "first.log");
     await_request();
     Process second(apply_words(token), dir / "second.log");
@@ -165,7 +165,7 @@ TEST_F(Restore, IsOnlyWatchedWhenItsCommandIsRepeated) {
 TEST_F(Restore, ThatIsAbortedLeavesTodaysDataAndCanBeRepeated) {
     begin(1);
     std::ofstream{held};
-    const std::string token = plan()["token"];
+    const std::string token = plan()["plan_id"];
     Process watching(apply_words(token), dir / "apply.log");
     await_request();
     const Ran aborted = cluster().command({"abort"});
@@ -180,7 +180,7 @@ TEST_F(Restore, ThatIsAbortedLeavesTodaysDataAndCanBeRepeated) {
 
 TEST_F(Restore, IsRefusedWhileNoAgentIsMeantToRun) {
     begin(1);
-    const std::string token = plan()["token"];
+    const std::string token = plan()["plan_id"];
     cluster().scale(0);
     const Ran paused = apply(token);
     EXPECT_EQ(paused.status, 5);
@@ -201,7 +201,7 @@ class LongRestore : public Restore {
     void at_random_moments(const std::function<void(Process& command, int replica)>& disturb) {
         begin(3);
         const auto began = std::chrono::steady_clock::now();
-        ASSERT_EQ(apply(plan()["token"]).status, 0);
+        ASSERT_EQ(apply(plan()["plan_id"]).status, 0);
         const std::chrono::duration<double> whole = std::chrono::steady_clock::now() - began;
         std::mt19937 random{test::seed()};
         for (int round = 0; round < 20 && !HasFailure(); ++round) {
@@ -213,7 +213,7 @@ class LongRestore : public Restore {
             const int replica = round % 2 == 0 ? 0 : 1 + round / 2 % 2;
             SCOPED_TRACE(testing::Message()
                          << "after " << moment.count() << " s, replica " << replica);
-            Process command(apply_words(plan()["token"]), dir / "apply.log");
+            Process command(apply_words(plan()["plan_id"]), dir / "apply.log");
             std::this_thread::sleep_for(moment);  // any moment, also one that no event announces
             disturb(command, replica);
             cluster().put("/barrier", "");  // gives a request that is on its way time to arrive
@@ -234,7 +234,7 @@ class LongRestore : public Restore {
     void restore_without_quorum(int replicas) {
         const nlohmann::json shown = plan();
         EXPECT_EQ(shown["without_quorum"], true);
-        const Ran done = apply(shown["token"]);
+        const Ran done = apply(shown["plan_id"]);
         ASSERT_EQ(done.status, 0) << done.err << cluster().picture();
         cluster().await_steady(replicas);
         expect_restored();
@@ -277,7 +277,7 @@ TEST_F(LongRestore, GoesOnWithoutAMajorityThatIsSilent) {
     begin(3);
     const std::vector<pid_t> silent = cluster().suspend({0, 1});
     cluster().await("quorum-lost");
-    Process command(apply_words(plan()["token"]), dir / "apply.log");
+    Process command(apply_words(plan()["plan_id"]), dir / "apply.log");
     cluster().await("the next epoch", [&] { return cluster().record().epoch == Epoch{2}; });
     for (const pid_t pid : silent)
         ::kill(pid, SIGCONT);

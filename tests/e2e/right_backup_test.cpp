@@ -56,7 +56,8 @@ struct RightBackup : testing::Test {
         return nlohmann::json::parse(ran.out, nullptr, false);
     }
     void restore(const Words& more = {}) {
-        const Ran done = cluster.command({"restore", "apply", "--token", planned(more)["token"]});
+        const Ran done =
+            cluster.command({"restore", "apply", "--approve", planned(more)["plan_id"]});
         ASSERT_EQ(done.status, 0) << done.err;
     }
 
@@ -189,8 +190,8 @@ TEST_F(RightBackup, IsNotThatOfACopy) {
         Cluster copy(one_replica());
         const Ran shown = copy.command({"restore", "plan", store, "--output", "json"});
         ASSERT_EQ(shown.status, 0) << shown.err;
-        const std::string token = nlohmann::json::parse(shown.out)["token"];
-        ASSERT_EQ(copy.command({"restore", "apply", "--token", token}).status, 0);
+        const std::string token = nlohmann::json::parse(shown.out)["plan_id"];
+        ASSERT_EQ(copy.command({"restore", "apply", "--approve", token}).status, 0);
         put_keys(cluster, 5, 25);
         snapshot(cluster);
         snapshot(copy);
@@ -283,7 +284,7 @@ TEST_F(RightBackup, IsNotOneThatAStrangerAdded) {
 TEST_F(RightBackup, IsTheOneThatWasPlanned) {
     put_keys(cluster, 0, 3);
     const std::string name = snapshot(cluster)["name"];
-    const std::string token = planned()["token"];
+    const std::string token = planned()["plan_id"];
     cluster.put("evil", "value");
     const std::string other = snapshot(cluster)["name"];
     const fs::path file = store / backup::manifest_object(name);
@@ -295,7 +296,7 @@ TEST_F(RightBackup, IsTheOneThatWasPlanned) {
     forged.signer.clear();
     std::ofstream(file) << backup::to_json(forged);
     fs::rename(store / (other + ".db.zst"), store / (name + ".db.zst"));
-    const Ran applied = cluster.command({"restore", "apply", "--token", token});
+    const Ran applied = cluster.command({"restore", "apply", "--approve", token});
     EXPECT_EQ(applied.status, 7);
     EXPECT_TRUE(has(applied.err, "has changed since the restore was planned")) << applied.err;
 }
@@ -347,8 +348,8 @@ TEST_F(LongRightBackup, NamesTheTimelineThatARebuildLeft) {
         shown = three.command({"recover", "plan", "--output", "json"});
         return shown.status == 0;
     });
-    const std::string token = nlohmann::json::parse(shown.out)["token"];
-    ASSERT_EQ(three.command({"recover", "apply", "--token", token}).status, 0);
+    const std::string token = nlohmann::json::parse(shown.out)["plan_id"];
+    ASSERT_EQ(three.command({"recover", "apply", "--approve", token}).status, 0);
     three.await("the next epoch", [&] { return three.record().epoch == Epoch{2}; });
     three.await_steady(3);
     three.stop_all();

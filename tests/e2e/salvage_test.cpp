@@ -156,7 +156,7 @@ TEST_F(Salvage, DatabasesOlderThanTheirSnapshotsAreCompletedFromTheLogs) {
     EXPECT_EQ(made["sources"][0]["revision"], last.value) << made;
     EXPECT_EQ(made["sources"][0]["missing_entries"], 0) << made;
     EXPECT_EQ(source_named(made, "replica-1/db")["keys"], 5 + 1);
-    ASSERT_EQ(recover({"apply", "--token", made["token"]}).status, 0);
+    ASSERT_EQ(recover({"apply", "--approve", made["plan_id"]}).status, 0);
 
     EXPECT_EQ(keys_served(), written);
     EXPECT_GT(cluster->put("after", "the salvage"), last);
@@ -172,7 +172,8 @@ TEST_F(Salvage, DatabasesOlderThanTheirSnapshotsAreCompletedFromTheLogs) {
             EXPECT_TRUE(disk::bytes_of(kept / "wal" / segment(0).filename()) == log);
         }
     }
-    EXPECT_THAT(recover({"apply", "--token", made["token"]}).err, HasSubstr("carried out already"));
+    EXPECT_THAT(recover({"apply", "--approve", made["plan_id"]}).err,
+                HasSubstr("carried out already"));
 }
 
 TEST_F(LongSalvage, BadBlocksBeforeTheDatabasesLoseNothingAndASecondSalvageWorksToo) {
@@ -253,9 +254,9 @@ TEST_F(LongSalvage, TheBackupWinsOnlyWhenItGoesFurther) {
     EXPECT_EQ(source_named(before, "backup")["revisions_behind"], 60 + 1);
 
     lose_log(0);
-    EXPECT_EQ(recover({"apply", "--token", before["token"], "--backup", store}).status, 5);
+    EXPECT_EQ(recover({"apply", "--approve", before["plan_id"], "--backup", store}).status, 5);
     EXPECT_EQ(plan({"--backup", store})["chosen"], "backup");
-    EXPECT_EQ(plan({"--backup", store + "-elsewhere"})["token"], nullptr);
+    EXPECT_EQ(plan({"--backup", store + "-elsewhere"})["plan_id"], nullptr);
     ASSERT_NO_FATAL_FAILURE(salvage({"--backup", store}));
     EXPECT_EQ(keys_served(), 15);
 }
@@ -285,10 +286,10 @@ TEST_F(LongSalvage, GoesOnWhenItsCommandIsKilled) {
     form();
     write(30);
     after_power_cut([&](int replica) { lose_log(replica); });
-    const std::string token = plan()["token"];
-    Process apply(
-        {quorate_binary(), "recover", "apply", "--token", token, "--dir", cluster->layout().root()},
-        dir / "apply.log");
+    const std::string token = plan()["plan_id"];
+    Process apply({quorate_binary(), "recover", "apply", "--approve", token, "--dir",
+                   cluster->layout().root()},
+                  dir / "apply.log");
     cluster->await("the request", [&] { return cluster->record().operation.has_value(); });
     apply.kill();
     cluster->await_steady(3);
@@ -316,7 +317,7 @@ TEST_F(LongSalvage, CausesThatCanBeMendedComeFirstAndWithholdTheToken) {
     EXPECT_THAT(planned.out, StartsWith("Look at this first"));
     EXPECT_THAT(planned.out, HasSubstr("replica 1: its volume was not read"));
     EXPECT_THAT(planned.out, EndsWith("--use replica-0/db\n"));
-    EXPECT_THAT(planned.out, Not(HasSubstr("--token")));
+    EXPECT_THAT(planned.out, Not(HasSubstr("--approve")));
 
     cluster->while_dead(replicas, [&] {
         fs::remove(moved(1));
@@ -357,12 +358,12 @@ TEST_F(LongSalvage, ThePluginReadsEachPodAndUploadsTheBestSource) {
     fs::remove(home / "no-pod-1");
 
     const Ran planned = plugin({"plan"});
-    const std::string token = plan()["token"];
+    const std::string token = plan()["plan_id"];
     ASSERT_THAT(planned.out,
-                EndsWith("from replica-1/db+log:\n  kubectl quorate recover apply db --token " +
+                EndsWith("from replica-1/db+log:\n  kubectl quorate recover apply db --approve " +
                          token + "\n"))
         << planned.err;
-    const Ran applied = plugin({"apply", "--token", token});
+    const Ran applied = plugin({"apply", "--approve", token});
     ASSERT_TRUE(fs::exists(home / "received")) << applied.out << applied.err;
     fs::rename(home / "received", dir / "received");
     EXPECT_EQ(source_named(plan({"--backup", dir / "received"}), "backup")["keys"], written + 2);

@@ -61,7 +61,7 @@ struct WholeData : testing::Test {
     }
     void restore(const fs::path& source, const Words& more = {}) {
         const Ran ran =
-            cluster.command({"restore", "apply", "--token", plan(source, more)["token"]});
+            cluster.command({"restore", "apply", "--approve", plan(source, more)["plan_id"]});
         EXPECT_EQ(ran.status, 0) << ran.err;
     }
     static void expect_stop(const Ran& ran, const std::string& kinds,
@@ -70,7 +70,7 @@ struct WholeData : testing::Test {
         EXPECT_TRUE(ran.err.ends_with("--accept-loss " + kinds + "\n")) << ran.err;
         EXPECT_EQ(ran.err.find('\n') + 1, ran.err.size()) << ran.err;
         EXPECT_NE(ran.err.find(cause), std::string::npos) << ran.err;
-        EXPECT_EQ(ran.out.find("--token"), std::string::npos) << ran.out;
+        EXPECT_EQ(ran.out.find("--approve"), std::string::npos) << ran.out;
     }
     bool authenticates() const { return try_shell("etcdctl --user root:wrong get a").status != 0; }
 
@@ -116,9 +116,9 @@ TEST_F(WholeData, ThePlanNamesUsersRolesAndLocks) {
 
 TEST_F(WholeData, ARestoreSwitchesAuthenticationOffOnlyWithConsent) {
     shell("etcdctl snapshot save saved.db");
-    const std::string earlier = plan(saved)["token"];
+    const std::string earlier = plan(saved)["plan_id"];
     shell(add_root + add_agents + "etcdctl auth enable");
-    expect_stop(cluster.command({"restore", "apply", "--token", earlier}), "authentication");
+    expect_stop(cluster.command({"restore", "apply", "--approve", earlier}), "authentication");
     expect_stop(cluster.command({"restore", "plan", saved}), "authentication");
     EXPECT_TRUE(authenticates());
     restore(saved, {"--accept-loss", "authentication"});
@@ -195,7 +195,7 @@ TEST_F(WholeData, V2KeysAreCountedAndNeedConsent) {
         cluster.command({"migrate", "plan", data, "--accept-loss", "v2-keys", "--output", "json"});
     ASSERT_EQ(planned.status, 0) << planned.err;
     const Ran moved =
-        cluster.command({"migrate", "apply", "--token", Json::parse(planned.out)["token"]});
+        cluster.command({"migrate", "apply", "--approve", Json::parse(planned.out)["plan_id"]});
     ASSERT_EQ(moved.status, 0) << moved.err;
     EXPECT_EQ(shell("etcdctl get a --print-value-only"), "b\n");
 }
@@ -205,8 +205,9 @@ TEST_F(WholeData, V2KeysThatAreWrittenAfterThePlanStopTheMigration) {
     const Ran planned = cluster.command({"migrate", "plan", url, "--output", "json"});
     ASSERT_EQ(planned.status, 0) << planned.err;
     shell("API=2; old set /a x");
-    expect_stop(cluster.command({"migrate", "apply", "--token", Json::parse(planned.out)["token"]}),
-                "v2-keys", "has 1 key");
+    expect_stop(
+        cluster.command({"migrate", "apply", "--approve", Json::parse(planned.out)["plan_id"]}),
+        "v2-keys", "has 1 key");
 }
 
 TEST_F(WholeData, UsersDoNotGoBackToKineWithoutConsent) {

@@ -61,19 +61,19 @@ func (r *Round) checkBackup(log *Log, random *rand.Rand) bool {
 	return true
 }
 
-var tokenInPlan = regexp.MustCompile(`--token (\w+)`)
+var planID = regexp.MustCompile(`--approve (\w+)`)
 
 // checkRestore restores a random revision. A restore that is disturbed may be cancelled instead.
 func (r *Round) checkRestore(step Step, log *Log, random *rand.Rand) {
 	revision := revisionInBackup(log, random)
 	plan := Command{"restore", "plan", r.cluster.store, "--revision", fmt.Sprint(revision)}
 	output, code := r.cluster.run(commandTime, plan...)
-	token := tokenInPlan.FindStringSubmatch(output)
+	token := planID.FindStringSubmatch(output)
 	if code != 0 || token == nil {
 		r.broken(commandsSucceed, "%s", describeFailure(plan, code, output))
 		return
 	}
-	r.restoreToken = token[1]
+	r.restorePlanID = token[1]
 	if !r.playStep(step, random) {
 		return
 	}

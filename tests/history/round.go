@@ -32,7 +32,7 @@ type Round struct {
 	size     int          // the desired number of replicas
 	copies   sync.Map     // for each ordinal, the path of an older copy of its volume
 	// The token of the restore that was planned last.
-	restoreToken string
+	restorePlanID string
 
 	mutex   sync.Mutex // guards the verdict
 	verdict Verdict

@@ -123,7 +123,7 @@ func (r *Round) commandsOf(action string, random *rand.Rand) []Command {
 	case "snapshot":
 		return []Command{{"snapshot", "create", r.cluster.secondStore}}
 	case "restore":
-		return []Command{{"restore", "apply", "--token", r.restoreToken}}
+		return []Command{{"restore", "apply", "--approve", r.restorePlanID}}
 	}
 	return nil
 }

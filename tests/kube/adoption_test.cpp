@@ -349,7 +349,7 @@ TEST_F(LongAdoption, WithTheOwnersCertificatesIsHealedAndRestored) {
     ASSERT_EQ(planned.status, 0) << planned.err;
     ASSERT_EQ(run(etcdctl({"put", "later", "yes"})).status, 0);
     const Ran applied = run(cluster().plugin(
-        {"restore", "apply", store, "--token", Json::parse(planned.out)["token"]}));
+        {"restore", "apply", store, "--approve", Json::parse(planned.out)["plan_id"]}));
     ASSERT_EQ(applied.status, 0) << applied.err;
     cluster().await_steady(3);
     EXPECT_EQ(run(etcdctl({"get", "/written/0", "--keys-only"})).out, "/written/0\n\n");

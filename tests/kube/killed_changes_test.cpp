@@ -45,9 +45,9 @@ struct LongKilledChanges : Lifecycle {
     }
     // Without a plan in `output`, only `words`.
     static Words with_token(Words words, const std::string& output) {
-        const std::size_t at = output.find("--apply ");
+        const std::size_t at = output.find("--approve ");
         if (at != std::string::npos)
-            words.insert(words.end(), {"--apply", output.substr(at + 8, 12)});
+            words.insert(words.end(), {"--approve", output.substr(at + 10, 12)});
         return words;
     }
     void await_settled_statefulset() {

@@ -52,7 +52,7 @@ TEST_F(LongKilledOperations, ARestoreEndsByItself) {
         const Epoch epoch = cluster().record().epoch;
         const Json plan =
             Json::parse(must_plugin({"restore", "plan", store.path(), "--output", "json"}));
-        kills.disturb_command({"restore", "apply", store.path(), "--token", plan.at("token")});
+        kills.disturb_command({"restore", "apply", store.path(), "--approve", plan.at("plan_id")});
         EXPECT_EQ(cluster().record().epoch.value, epoch.value + 1);
         for (const int i : {0, 1, 2}) {
             EXPECT_EQ(get(i), "then") << i;

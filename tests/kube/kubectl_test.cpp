@@ -181,8 +181,8 @@ TEST_F(Kubectl, ALostMajorityIsRecoveredByPlanAndToken) {
         << members.err;
     const std::string explained = quorate({"explain", "q"}).out;
     EXPECT_TRUE(has(explained, "kubectl quorate recover plan q")) << explained;
-    EXPECT_EQ(quorate({"recover", "apply", "q", "--token", "0123456789ab"}).status, refused);
-    must_quorate({"recover", "apply", "q", "--token", word_after(plan.out, "--token")});
+    EXPECT_EQ(quorate({"recover", "apply", "q", "--approve", "0123456789ab"}).status, refused);
+    must_quorate({"recover", "apply", "q", "--approve", word_after(plan.out, "--approve")});
     cluster().await_steady(3);
     EXPECT_EQ(cluster().record().epoch, Epoch{2});
     EXPECT_TRUE(has(etcdctl(2, {"get", "kept"}), "by the survivor"));
@@ -203,7 +203,7 @@ TEST_F(Kubectl, ALostMajorityWithReplicaZeroIsRebuiltFromTheLast) {
         plan = quorate({"recover", "plan", "q"});
         return plan.status == 0 && has(plan.out, "volumes lost: replicas 0, 1");
     });
-    must_quorate({"recover", "apply", "q", "--token", word_after(plan.out, "--token")});
+    must_quorate({"recover", "apply", "q", "--approve", word_after(plan.out, "--approve")});
     cluster().await_steady(3);
     EXPECT_EQ(cluster().record().epoch, Epoch{2});
     EXPECT_TRUE(has(etcdctl(0, {"get", "kept"}), "by the last"));
@@ -235,12 +235,12 @@ TEST_F(Kubectl, ThePolicyIsSwitchedBothWaysWhileEveryPodRunsOn) {
     for (const auto& [word, policy] : {std::pair<std::string, std::string>{"parallel", "Parallel"},
                                        {"ordered", "OrderedReady"}}) {
         const Json before = statefulset();
-        EXPECT_EQ(quorate({"policy", word, "q", "--apply", "0123456789ab"}).status, refused);
+        EXPECT_EQ(quorate({"policy", word, "q", "--approve", "0123456789ab"}).status, refused);
         const std::string plan = must_quorate({"policy", word, "q"});
         EXPECT_EQ(statefulset()["metadata"]["uid"], before["metadata"]["uid"])
             << "a plan changes nothing";
         const std::string done =
-            must_quorate({"policy", word, "q", "--apply", word_after(plan, "--apply")});
+            must_quorate({"policy", word, "q", "--approve", word_after(plan, "--approve")});
         EXPECT_TRUE(has(done, "all 3 pods kept running without a restart")) << done;
         const Json after = statefulset();
         EXPECT_NE(after["metadata"]["uid"], before["metadata"]["uid"]);
@@ -276,7 +276,7 @@ TEST_F(Kubectl, ThePolicyIsSwitchedAndClaimsThatWouldBeDeletedStay) {
     };
     ASSERT_EQ(owner(), statefulset()["metadata"]["uid"]);
     const std::string plan = must_quorate({"policy", "parallel", "q"});
-    must_quorate({"policy", "parallel", "q", "--apply", word_after(plan, "--apply")});
+    must_quorate({"policy", "parallel", "q", "--approve", word_after(plan, "--approve")});
     cluster().await("the claim's new owner",
                     [&] { return owner() == statefulset()["metadata"]["uid"]; });
     EXPECT_EQ(cluster().claim(0)["metadata"]["uid"], claim["metadata"]["uid"]);
@@ -409,7 +409,7 @@ TEST_F(Kubectl, AClusterGoesBackToASnapshotAlsoWithoutItsClaims) {
     const std::string plan = must_quorate({"restore", "plan", store, "q"});
     EXPECT_TRUE(has(plan, "pods            0                0            1")) << plan;
     EXPECT_TRUE(has(plan, "secrets         1                0            0")) << plan;
-    const Words apply{"restore", "apply", store, "--token", word_after(plan, "--token"), "q"};
+    const Words apply{"restore", "apply", store, "--approve", word_after(plan, "--approve"), "q"};
     EXPECT_TRUE(has(must_quorate(apply), "restored"));
     EXPECT_EQ(etcdctl(2, {"get", "--print-value-only", "/registry/pods/ns/a"}), "then\n");
     EXPECT_EQ(etcdctl(2, {"get", "/registry/secrets/ns/b"}), "");
@@ -428,7 +428,7 @@ TEST_F(Kubectl, AClusterGoesBackToASnapshotAlsoWithoutItsClaims) {
     });
     const std::string again = must_quorate({"restore", "plan", store, "q"});
     EXPECT_TRUE(has(again, "no member is serving")) << again;
-    must_quorate({"restore", "apply", store, "--token", word_after(again, "--token"), "q"});
+    must_quorate({"restore", "apply", store, "--approve", word_after(again, "--approve"), "q"});
     EXPECT_EQ(etcdctl(1, {"get", "--print-value-only", "/registry/pods/ns/a"}), "then\n");
     EXPECT_EQ(cluster().record().epoch, Epoch{3});
 }
@@ -444,10 +444,11 @@ TEST_F(Kubectl, ARestoreEndsWithoutItsCommandWhileTheReplicaCountIsSetBack) {
     fs::create_directory(store);
     must_quorate({"snapshot", "create", store, "q"});
     etcdctl(0, {"put", "a", "now"});
-    const std::string token = word_after(must_quorate({"restore", "plan", store, "q"}), "--token");
+    const std::string token =
+        word_after(must_quorate({"restore", "plan", store, "q"}), "--approve");
     const std::string pod = cluster().pod_uid(0);
     const Ran left =
-        quorate({"restore", "apply", store, "--token", token, "--timeout", "1ms", "q"});
+        quorate({"restore", "apply", store, "--approve", token, "--timeout", "1ms", "q"});
     // On a slow machine the restore is done before the command's first look.
     EXPECT_TRUE(has(left.err, "the agents go on") || has(left.out + left.err, ": done"))
         << left.out << left.err;

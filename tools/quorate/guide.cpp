@@ -15,7 +15,10 @@ std::vector<std::string> settings() {
     return keys;
 }
 
-const std::map<std::string, std::string> renamed_options = {{"--give-up", "--accept-loss"}};
+const std::map<std::string, std::string> renamed_options = {{"--apply", "--approve"},
+                                                            {"--give-up", "--accept-loss"},
+                                                            {"--join-token", "--token"},
+                                                            {"--token", "--approve"}};
 
 }  // namespace
 
@@ -46,7 +49,7 @@ Guide guide_to_quorate() {
             {"server remove", "server remove c"},
             {"adopt plan", "adopt plan --user root --password-file /root/etcd-password"},
             {"adopt add", "adopt add --unit etcd --cluster-init"},
-            {"adopt add", "adopt add --unit etcd --server https://a:2382 --join-token TOKEN"},
+            {"adopt add", "adopt add --unit etcd --server https://a:2382 --token TOKEN"},
             {"migrate plan", "migrate plan sqlite:///var/lib/rancher/k3s/server/db/state.db"},
             {"client add", "client add shop --prefix /shop/"},
             {"client add", "client add k3s --for k3s"},

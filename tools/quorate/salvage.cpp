@@ -204,7 +204,7 @@ Result<void> apply_salvage(const SalvageArguments& arguments) {
             if (chosen == plan.ranking.end())
                 return failure_of(
                     FailureCause::refusal,
-                    "the token does not match what can be read now; make a new plan: " +
+                    "the plan id does not match what can be read now; make a new plan: " +
                         target->command("recover plan", backup_flags(arguments.backup)));
             QUORATE_TRY(consent_to(plan, *chosen, arguments));
             std::cout << "making a snapshot of " << chosen->source.name << std::endl;

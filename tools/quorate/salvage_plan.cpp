@@ -194,13 +194,13 @@ std::string render(const SalvagePlan& plan, const RankedSource* chosen,
     if (plan.ranking.size() > 1)
         text += "To choose another source: " + commands.plan + " --use SOURCE\n";
     return text + "To start the cluster again from " + chosen->source.name + ":\n  " +
-           commands.apply + " --token " + token_of(plan, *chosen) + "\n";
+           commands.apply + " --approve " + token_of(plan, *chosen) + "\n";
 }
 
 Json json_of(const SalvagePlan& plan, const RankedSource* chosen) {
     Json json = {{"sources", Json::array()},  {"obstacles", Json::array()},
                  {"left_out", plan.left_out}, {"chosen", nullptr},
-                 {"may_lose", nullptr},       {"token", nullptr}};
+                 {"may_lose", nullptr},       {"plan_id", nullptr}};
     for (const RankedSource& one : plan.ranking) {
         const SalvageSource& source = one.source;
         json["sources"].push_back(
@@ -219,7 +219,7 @@ Json json_of(const SalvagePlan& plan, const RankedSource* chosen) {
         json.update({{"chosen", chosen->source.name},
                      {"may_lose", true},
                      {"losses", losses_of(plan, *chosen)},
-                     {"token", token_of(plan, *chosen)}});
+                     {"plan_id", token_of(plan, *chosen)}});
     return json;
 }
 

@@ -70,7 +70,7 @@ TEST_F(Api, ARefusalCarriesItsWords) {
     Handlers handlers;
     handlers.approve_recovery = [](const std::string& token) -> Result<void> {
         if (token == "good") return {};
-        return refused("the token does not match the current plan", "recover");
+        return refused("the plan id does not match the current plan", "recover");
     };
     const auto server = serve(handlers);
     Client client(socket);
@@ -78,7 +78,7 @@ TEST_F(Api, ARefusalCarriesItsWords) {
     const auto bad = client.approve_recovery("bad", patience);
     ASSERT_FALSE(bad);
     EXPECT_EQ(bad.error().kind, FailureKind::refused);
-    EXPECT_NE(bad.error().what.find("the token does not match the current plan"),
+    EXPECT_NE(bad.error().what.find("the plan id does not match the current plan"),
               std::string::npos);
 }
 

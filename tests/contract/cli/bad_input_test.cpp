@@ -375,7 +375,7 @@ TEST_F(BadInput, VerbsOnADirectoryWithoutAClusterSayHowToMakeOne) {
                                                   {"log", "--replica", "0"},
                                                   {"wait", "--for", "steady"},
                                                   {"recover", "plan"},
-                                                  {"recover", "apply", "--token", "t"}}) {
+                                                  {"recover", "apply", "--approve", "t"}}) {
         std::vector<std::string> all = words;
         all.insert(all.end(), {"--dir", dir});
         refused(quorate(all), usage, {dir, "quorate up"});

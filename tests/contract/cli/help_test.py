@@ -59,7 +59,7 @@ class Help(WithPrograms):
     def test_a_word_is_suggested_only_if_it_is_near_or_means_the_same(self):
         for words, meant in ((["stauts"], "quorate status"), (["stop"], "quorate down"), (["cert"], "quorate certificates"),
                              (["restore", "pln"], "quorate restore plan"), (["help", "sclae"], "quorate scale"),
-                             (["restore", "apply", "--tokn=1"], "--token"), (["banana"], None), (["rely"], None),
+                             (["restore", "apply", "--aprove=1"], "--approve"), (["banana"], None), (["rely"], None),
                              (["status", "--banana"], None), (["sclae", "--help"], "quorate scale"),
                              (["backup", "status"], "quorate status"), (["backup", "stop"], None)):
             done = self.attempt("quorate", *words)
@@ -67,7 +67,9 @@ class Help(WithPrograms):
             self.assertEqual(re.findall(r"you may mean ([^;]*)", done.stderr), [meant] if meant else [])
 
     def test_a_removed_option_names_its_successor(self):
-        for words, successor in ((["restore", "plan", "--give-up", "users"], "--accept-loss"),):
+        for words, successor in ((["restore", "plan", "--give-up", "users"], "--accept-loss"),
+                                 (["recover", "apply", "--token", "1"], "--approve"),
+                                 (["adopt", "add", "--join-token", "1"], "--token")):
             done = self.attempt("quorate", *words)
             self.assertEqual((done.returncode, done.stderr.count("\n")), (2, 1), done.stderr)
             self.assertIn("it is now " + successor, done.stderr)

@@ -362,10 +362,10 @@ TEST_F(KubectlQuorate, WithTheRightToDeleteButNotToCreateNothingIsDeleted) {
                   "--resource=statefulsets.apps,pods,services"});
     must_kubectl({"create", "rolebinding", "half", "--role=half", "--user=unprivileged"});
     const std::string plan = quorate({"policy", "parallel", "one"}, "unprivileged").out;
-    const std::size_t at = plan.find("--apply ");
+    const std::size_t at = plan.find("--approve ");
     ASSERT_NE(at, std::string::npos) << plan;
-    const Ran ran =
-        quorate({"policy", "parallel", "one", "--apply", plan.substr(at + 8, 12)}, "unprivileged");
+    const Ran ran = quorate({"policy", "parallel", "one", "--approve", plan.substr(at + 10, 12)},
+                            "unprivileged");
     EXPECT_EQ(ran.status, refused) << ran.out;
     EXPECT_THAT(ran.err, AllOf(HasSubstr("nothing was changed"), HasSubstr("cannot create")));
     EXPECT_FALSE(statefulset("one")["metadata"].contains("deletionTimestamp"));
@@ -376,10 +376,10 @@ TEST_F(KubectlQuorate, APolicyThatIsCutShortIsShownAndContinuedWithoutTheStatefu
     make_statefulset("one");
     say_it_is_settled("one");
     const std::string plan = quorate({"policy", "parallel", "one"}).out;
-    const std::size_t at = plan.find("--apply ");
+    const std::size_t at = plan.find("--approve ");
     ASSERT_NE(at, std::string::npos) << plan;
     const Ran ran = quorate(
-        {"policy", "parallel", "one", "--apply", plan.substr(at + 8, 12), "--timeout", "1s"});
+        {"policy", "parallel", "one", "--approve", plan.substr(at + 10, 12), "--timeout", "1s"});
     EXPECT_EQ(ran.status, timed_out) << ran.out << ran.err;
     EXPECT_THAT(ran.err, HasSubstr("kubectl quorate policy parallel one"));
     must_kubectl({"patch", "statefulset", "one", "--type", "merge", "--patch",

@@ -35,7 +35,8 @@ struct Copies : Lifecycle {
             if (ran.status != 0) return cluster().status()["phase"] == "steady";
             const auto plan = nlohmann::json::parse(ran.out);
             return cluster()
-                       .command({"recover", "apply", "--token", plan["token"].get<std::string>()})
+                       .command(
+                           {"recover", "apply", "--approve", plan["plan_id"].get<std::string>()})
                        .status == 0;
         });
     }

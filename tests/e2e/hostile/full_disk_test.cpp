@@ -171,8 +171,8 @@ TEST_F(FullDisk, OfAVolumeKeepsTodaysDataInARestore) {
     cluster().await_steady(1);
     const Ran planned = plan();
     ASSERT_EQ(planned.status, 0) << planned.err;
-    const std::string token = nlohmann::json::parse(planned.out)["token"];
-    const auto apply = [&] { return cluster().command({"restore", "apply", "--token", token}); };
+    const std::string token = nlohmann::json::parse(planned.out)["plan_id"];
+    const auto apply = [&] { return cluster().command({"restore", "apply", "--approve", token}); };
     for (const std::uint64_t left : {std::uint64_t{0}, size / 2, size + page, size + size / 2,
                                      2 * size + 8 * mib, 128 * mib}) {
         SCOPED_TRACE(std::to_string(left) + " bytes are free");
@@ -189,9 +189,9 @@ TEST_F(FullDisk, OfAVolumeKeepsTodaysDataInARestore) {
     EXPECT_EQ(word(), "then");
     EXPECT_TRUE(cluster().has_set_aside(0, "replaced-by-restore"));
 
-    const std::string next = nlohmann::json::parse(plan().out)["token"];
+    const std::string next = nlohmann::json::parse(plan().out)["plan_id"];
     const Ballast ballast(disk, 0);
-    const Ran again = cluster().command({"restore", "apply", "--token", next});
+    const Ran again = cluster().command({"restore", "apply", "--approve", next});
     expect_full(again, disk);
     EXPECT_NE(again.err.find("quorate set-aside list"), std::string::npos) << again.err;
 }

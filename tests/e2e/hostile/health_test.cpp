@@ -184,7 +184,7 @@ TEST(HealthWithoutTls, AuthenticationIsNoLossOfQuorum) {
                 cluster.command({"explain", "-v"}).out.find("C19") != std::string::npos);
     });
     EXPECT_EQ(cluster.status()["quorum_lost"], false);
-    EXPECT_EQ(cluster.command({"recover", "plan"}).out.find("--token"), std::string::npos);
+    EXPECT_EQ(cluster.command({"recover", "plan"}).out.find("--approve"), std::string::npos);
     std::string status;
     cluster.await("a status that ends with the command", [&] {
         status = cluster.command({"status"}).out;

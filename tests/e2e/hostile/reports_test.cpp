@@ -82,7 +82,7 @@ TEST_F(FalseReports, LeaveAllDataWhereItIsWhileNoMemberServes) {
     });
     const auto plan = nlohmann::json::parse(made.out);
     const Ran applied =
-        cluster().command({"recover", "apply", "--token", plan["token"].get<std::string>()});
+        cluster().command({"recover", "apply", "--approve", plan["plan_id"].get<std::string>()});
     EXPECT_EQ(applied.status, 0) << applied.err;
     cluster().await_steady(3);
 }

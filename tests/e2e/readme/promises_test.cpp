@@ -180,7 +180,7 @@ TEST_F(Promise, ARebuildWaitsForItsTokenAndRepeatsNoRevision) {
         return std::ranges::count(record.replicas, VolumeClaim::holding,
                                   [](const auto& entry) { return entry.second.claim; }) == 1;
     });
-    must({"recover", "apply", "--token", json_of({"recover", "plan"})["token"]});
+    must({"recover", "apply", "--approve", json_of({"recover", "plan"})["plan_id"]});
     cluster().await("the next epoch", [&] { return cluster().record().epoch == Epoch{2}; });
     cluster().await_steady(3);
     EXPECT_GT(cluster().put("after", "the loss"), writer().newest());

@@ -56,8 +56,8 @@ TEST_F(Task, ADeletedKeyComesBackFromTheBackup) {
     enable_backup();
     cluster().put("deleted", "after the snapshot");
     cluster().erase("deleted");
-    must(
-        {"restore", "apply", "--token", json_of({"restore", "plan", "--key", "deleted"})["token"]});
+    must({"restore", "apply", "--approve",
+          json_of({"restore", "plan", "--key", "deleted"})["plan_id"]});
     EXPECT_EQ(value_of("deleted"), "after the snapshot");
 }
 
@@ -76,7 +76,7 @@ TEST_F(Task, ARestoreGoesBackInTimeAndEndsWithoutItsCommand) {
         plan = nlohmann::json::parse(ran.out, nullptr, false);
         return ran.status == 0;
     });
-    begin({"restore", "apply", "--token", plan["token"]}).kill();
+    begin({"restore", "apply", "--approve", plan["plan_id"]}).kill();
     EXPECT_EQ(await_end(3), OperationStage::done);
     EXPECT_EQ(value_of("key"), "then");
     EXPECT_GT(cluster().put("key", "later"), now);
@@ -114,8 +114,8 @@ TEST(TaskOfAnEmptyCluster, MigrateMovesARunningEtcdInAndClosesIt) {
 
     const Ran plan = cluster.command({"migrate", "plan", url, "--output", "json"});
     ASSERT_EQ(plan.status, 0) << plan.err;
-    const Ran moved =
-        cluster.command({"migrate", "apply", "--token", nlohmann::json::parse(plan.out)["token"]});
+    const Ran moved = cluster.command(
+        {"migrate", "apply", "--approve", nlohmann::json::parse(plan.out)["plan_id"]});
     ASSERT_EQ(moved.status, 0) << moved.err;
     const auto read = cluster.serving_client()->get("key", seconds(30));
     EXPECT_EQ(std::get<std::optional<std::string>>(read), "moved");

@@ -39,7 +39,7 @@ struct FailingServers : Servers {
             plan = at('a').quorate({"recover", "plan", "--output", "json"});
             return plan.status == 0;
         });
-        at('a').must({"recover", "apply", "--token", nlohmann::json::parse(plan.out)["token"]});
+        at('a').must({"recover", "apply", "--approve", nlohmann::json::parse(plan.out)["plan_id"]});
         return nlohmann::json::parse(plan.out);
     }
 };

@@ -59,11 +59,11 @@ struct MigratingServers : Servers {
     }
     void plan(const Machine& server) {
         token = nlohmann::json::parse(
-            server.must(with_source({"migrate", "plan", "--output", "json"})))["token"];
+            server.must(with_source({"migrate", "plan", "--output", "json"})))["plan_id"];
     }
     void start_apply(const Machine& server, const Words& more = {}) {
         plan(server);
-        Words command{quorate_binary(), "migrate",   "apply", "--token", token,
+        Words command{quorate_binary(), "migrate",   "apply", "--approve", token,
                       "--dir",          server.dir()};
         command.insert(command.end(), more.begin(), more.end());
         apply.start(server.here(command), dir() / "apply.log");
@@ -130,7 +130,7 @@ TEST_F(MigratingServers, TakeOverAnEtcdUnderWritesWhileTheOthersNameTheOneThatKe
         EXPECT_EQ(member["role"], "voter");
     EXPECT_NE(at('a').must({"status"}).find("to cancel, on server b: "), std::string::npos);
     for (const Words& words : {with_source({"migrate", "plan"}),
-                               {"migrate", "apply", "--token", token},
+                               {"migrate", "apply", "--approve", token},
                                {"migrate", "abort"},
                                with_source({"migrate", "abort"})})
         expect_one_line(at('c').quorate(words), 5, {"on server b"});
@@ -205,7 +205,7 @@ TEST_F(LongMigratingServers, BeginAgainAfterARollbackOnceTheirKeysAreDeleted) {
     const Machine& server = at('a');
     start_apply(server);
     ASSERT_EQ(apply.await_exit(), 0);
-    server.must({"migrate", "abort", "--token", token});
+    server.must({"migrate", "abort", "--approve", token});
     EXPECT_TRUE(old_writer->goes_on());
     run({"sh", "-ec", text_of(server.layout().client_env()) + "etcdctl del '' --from-key"});
     start_apply(server);
@@ -306,8 +306,8 @@ TEST_F(LongServersWithoutTheKeeper, KeepTheDataThatClientsMayHaveSwitchedTo) {
     at('a').power_off();
     at('b').must({"server", "remove", "a"});
     old_writer->stop();
-    expect_one_line(at('b').quorate({"migrate", "abort"}), 5, {"--token " + token});
-    at('b').must({"migrate", "apply", "--token", token});
+    expect_one_line(at('b').quorate({"migrate", "abort"}), 5, {"--approve " + token});
+    at('b').must({"migrate", "apply", "--approve", token});
     EXPECT_TRUE(migration_on(at('b')).is_null());
     EXPECT_EQ(differences(keys_in_old_etcd(), keys_on(at('c'))), "");
 }

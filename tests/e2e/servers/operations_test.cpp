@@ -98,7 +98,7 @@ TEST_F(OperatedServers, SalvageTheBestCopyFromAnotherServer) {
     });
     const auto plan = nlohmann::json::parse(planned.out);
     ASSERT_EQ(plan["chosen"], "replica-1/db") << plan;
-    at('a').must({"recover", "apply", "--token", plan["token"]});
+    at('a').must({"recover", "apply", "--approve", plan["plan_id"]});
     await_steady("ab");
     EXPECT_EQ(etcdctl(at('a'), "get only-on-b").out, "only-on-b\nkept\n");
 }
@@ -159,7 +159,7 @@ TEST_F(LongOperatedServers, RestoreASnapshotAndFoundAnotherClusterWithIt) {
     ASSERT_EQ(etcdctl(at('a'), "del --prefix /written/").status, 0);
     const auto plan =
         nlohmann::json::parse(at('b').must({"restore", "plan", store, "--output", "json"}));
-    at('b').must({"restore", "apply", "--token", plan["token"]});
+    at('b').must({"restore", "apply", "--approve", plan["plan_id"]});
     await_steady("abc");
     EXPECT_EQ(writer().missing(), "");
 

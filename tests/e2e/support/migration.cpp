@@ -84,7 +84,7 @@ std::string plan_migration(const Cluster& cluster, const Database& from) {
     const Ran planned = cluster.command({"migrate", "plan", from.address(), "--password-file",
                                          from.password_file(), "--output", "json"});
     if (planned.status != 0) throw std::runtime_error("plan failed: " + planned.err);
-    return nlohmann::json::parse(planned.out)["token"];
+    return nlohmann::json::parse(planned.out)["plan_id"];
 }
 
 nlohmann::json migration_status(const Cluster& cluster) {
@@ -200,7 +200,7 @@ Cluster::Words MigrationUnderLoad::apply_command(const std::string& first) const
     return {quorate_binary(),
             "migrate",
             "apply",
-            "--token",
+            "--approve",
             token_,
             "--then",
             first + " && touch " + switched().string(),

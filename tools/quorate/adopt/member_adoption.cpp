@@ -114,7 +114,7 @@ class MemberAdoption {
             return refused(
                 "no adopted member answers; start its unit, or give the --port-base that "
                 "it has. For the first member, leave the option out",
-                "--join-token");
+                "--token");
         held_ = QUORATE_TRY(servers::hold_ports_of_agents(options_));
         facts_.needs_snapshot = !plan.has_agents;
         return give_data_directory(layout_, plan.user);
@@ -122,7 +122,7 @@ class MemberAdoption {
 
     tl::unexpected<Failure> needs_join_token() const {
         return refused(
-            "another member is adopted, or is being adopted; add --join-token with the "
+            "another member is adopted, or is being adopted; add --token with the "
             "token that sudo quorate token create prints there",
             unit_.name());
     }

@@ -108,8 +108,7 @@ Result<void> check_is_repeated(const machine::Layout& layout, const agent::Owner
                                const ServerArguments& server) {
     const std::string own = cluster_name(layout);
     if (!server.token.empty()) {
-        const servers::Token token =
-            QUORATE_TRY(servers::parse_token(server.token, "--join-token"));
+        const servers::Token token = QUORATE_TRY(servers::parse_token(server.token, "--token"));
         if (!token.cluster.empty() && token.cluster != own)
             return refused("is a server of cluster " + own + ", and the token is of " +
                                token.cluster +

@@ -159,7 +159,7 @@ void print_adoption_plan(const AdoptionPlan& plan, const machine::Layout& layout
                            {"findings", findings_json(checkup.findings)},
                            {"unchecked", findings_json(checkup.unchecked)},
                            {"needs_join_token", plan.has_agents},
-                           {"token", plan.token}}))
+                           {"plan_id", plan.token}}))
         return;
     const std::filesystem::path& file = plan.etcd.config_file();
     std::cout << "etcd " << to_text(own.status.version) << " of " << unit << ": member "
@@ -181,8 +181,8 @@ void print_adoption_plan(const AdoptionPlan& plan, const machine::Layout& layout
                       ? "; unless a client compacts, quorate set compaction=on"
                       : "")
               << "\nNothing was changed. To adopt this member, run:\n  " << apply
-              << (plan.has_agents ? " --join-token JOIN-TOKEN\n`sudo quorate token create` prints "
-                                    "JOIN-TOKEN on the machine of an adopted member."
+              << (plan.has_agents ? " --token TOKEN\n`sudo quorate token create` prints "
+                                    "TOKEN on the machine of an adopted member."
                                   : "")
               << std::endl;
 }

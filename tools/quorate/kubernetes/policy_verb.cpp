@@ -35,7 +35,7 @@ void print_plan(const Cluster& cluster, const PolicyArguments& arguments, const 
               << " in the release's values:\n"
                  "with the old value, the next helm upgrade will fail.\n"
               << "To apply this plan:\n  " << cluster.command("policy " + arguments.policy)
-              << " --apply " << policy_token(cluster.statefulset(), policy) << std::endl;
+              << " --approve " << policy_token(cluster.statefulset(), policy) << std::endl;
 }
 
 Result<void> finish_policy(const Cluster& cluster) {
@@ -46,9 +46,9 @@ Result<void> finish_policy(const Cluster& cluster) {
 Result<void> apply_policy(const Cluster& cluster, const PolicyArguments& arguments, Span wait) {
     const std::string policy = in_kubernetes(arguments.policy);
     if (arguments.token != policy_token(cluster.statefulset(), policy))
-        return failure_of(FailureCause::refusal, "the token does not match the current plan; run " +
-                                                     cluster.command("policy " + arguments.policy) +
-                                                     " again");
+        return failure_of(FailureCause::refusal,
+                          "the plan id does not match the current plan; run " +
+                              cluster.command("policy " + arguments.policy) + " again");
     const UnfinishedChange change{{"policy", arguments.policy},
                                   recreated(cluster.statefulset(), policy)};
     QUORATE_TRY(check_replacement(cluster, change.statefulset));
@@ -82,7 +82,7 @@ void add_policy(const Verb& program) {
     for (const char* name : {"parallel", "ordered"}) {
         const Verb to = verb.add_verb(name, "shows the plan, or carries it out");
         add_target(to, *arguments);
-        to.add_option("--apply", arguments->token, "token of the plan to carry out");
+        to.add_option("--approve", arguments->token, "id of the plan to carry out");
         to.add_option("--timeout", arguments->timeout,
                       "how long to wait for the Kubernetes controllers")
             .show_default();

@@ -488,7 +488,7 @@ class RequestedMigration {
             return result(FailureCause::refusal,
                           "this migration is already complete, and clients may have written to the "
                           "new cluster since. To use the old store again without these writes, add "
-                          "--token " +
+                          "--approve " +
                               state_.token);
         if (auto ended = run(true); !ended) return result(FailureCause::other, ended.error());
         if (is_taken_over(state_))

@@ -84,12 +84,12 @@ MigrationReport report_of(const machine::Layout& layout, const OthersMigration& 
     report.step = "it ran on " + keeper + ", which was removed or has lost its files";
     if (is_done) return report;
     report.step += old_store_by(other);
-    report.go_back = abort + (may_be_in_use ? " --token " + claim.token : "") + in_dir(layout);
+    report.go_back = abort + (may_be_in_use ? " --approve " + claim.token : "") + in_dir(layout);
     if (!may_be_in_use) return report;
     report.step +=
         ". If the old store refuses writes, this cluster has all its data: switch all clients, and "
         "continue. If it accepts writes, this cluster is out of date: cancel";
-    report.go_on = "quorate migrate apply --token " + claim.token + in_dir(layout);
+    report.go_on = "quorate migrate apply --approve " + claim.token + in_dir(layout);
     return report;
 }
 
@@ -125,7 +125,7 @@ std::optional<MigrationReport> unfinished_migration(const machine::Layout& layou
     if (!state) return std::nullopt;
     const migration::ClientSwitch clients(files.folder());
     const std::string then = request ? request->then : state->then;
-    const std::string apply = "quorate migrate apply --token " + state->token + in_dir(layout);
+    const std::string apply = "quorate migrate apply --approve " + state->token + in_dir(layout);
     MigrationReport report{state->source.place,
                            state->phase,
                            state->revision,
@@ -135,7 +135,7 @@ std::optional<MigrationReport> unfinished_migration(const machine::Layout& layou
                            "quorate migrate abort" + in_dir(layout)};
     if (state->phase == MigrationPhase::done && !(request && request->aborts)) {
         if (!clients.is_unfinished()) return std::nullopt;
-        report.go_back += " --token " + state->token;
+        report.go_back += " --approve " + state->token;
         report.runs = clients.is_running();
         report.step = report.runs ? "runs --then"
                                   : "--then has not succeeded, and clients of the old store cannot "

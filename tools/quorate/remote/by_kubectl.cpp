@@ -110,8 +110,8 @@ Result<std::string> KubectlRemote::recovery_plan(Ordinal agent) const {
 
 // The command in the pod must not wait: the call would time out first.
 Result<void> KubectlRemote::approve_recovery(Ordinal agent, const std::string& token) const {
-    QUORATE_TRY(cluster_.exec(
-        cluster_.pod(agent), {"quorate", "recover", "apply", "--token", token, "--timeout", "0s"}));
+    QUORATE_TRY(cluster_.exec(cluster_.pod(agent), {"quorate", "recover", "apply", "--approve",
+                                                    token, "--timeout", "0s"}));
     return {};
 }
 

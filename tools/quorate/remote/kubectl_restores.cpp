@@ -64,7 +64,7 @@ class KubectlRestores final : public Restores {
         if (source.moment.revision.value != 0)
             verb += " --revision " + std::to_string(source.moment.revision.value);
         if (!source.private_key.empty()) verb += " --identity " + source.private_key;
-        verb += accept_loss_option(source.accepted_losses) + " --token " + planned.plan.token;
+        verb += accept_loss_option(source.accepted_losses) + " --approve " + planned.plan.token;
         return remote_.command(verb, partial_restore_options(planned.partial));
     }
 

@@ -65,8 +65,7 @@ class MachineRestores final : public Restores {
     Result<std::string> keep_plan(const PlannedRestore& planned) const override {
         if (const auto earlier = read_restore_plan(layout_);
             earlier && earlier->token != planned.plan.token)
-            std::cerr << "this plan replaces the one with the token " << earlier->token
-                      << std::endl;
+            std::cerr << "this plan replaces the one with the id " << earlier->token << std::endl;
         if (planned.partial.selection) QUORATE_TRY(write_selection(layout_, planned.partial));
         QUORATE_TRY(write_restore_plan(layout_, planned.plan));
         // Root opens only what a person names, never what a plan in this directory says.
@@ -76,7 +75,7 @@ class MachineRestores final : public Restores {
         if (is_kept_open(file)) command += " " + as_word(source.place);
         if (is_kept_open(source.private_key))
             command += " --identity " + as_word(source.private_key);
-        return command + " --token " + planned.plan.token + in_dir(layout_);
+        return command + " --approve " + planned.plan.token + in_dir(layout_);
     }
 
     // The plan stays, so that the command can be repeated however far it came.

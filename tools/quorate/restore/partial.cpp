@@ -246,9 +246,10 @@ Result<void> apply_partial_restore(const PartialRestoreArguments& arguments, con
     const auto fetched = QUORATE_TRY(fetch_keys(*arguments.selection, source, folder));
     const Revision planned_at = revision_in_token(token);
     if (token != partial_token(arguments, fetched.saved, member.origin, planned_at))
-        return failure_of(FailureCause::refusal,
-                          "the token does not match these options, the saved keys and the current "
-                          "cluster; plan the restore again");
+        return failure_of(
+            FailureCause::refusal,
+            "the plan id does not match these options, the saved keys and the current "
+            "cluster; plan the restore again");
     const auto done =
         revisions::restore_keys(*member.client, fetched.saved, {arguments.overwrite, planned_at});
     if (!done)
@@ -306,7 +307,7 @@ nlohmann::json json_of(const PartialRestorePreview& preview) {
             {"at_us", preview.at == Instant{} ? json() : json(preview.at.us)},
             {"other_cluster", preview.other.value.empty() ? json() : json(preview.other.value)},
             {"keys", keys},
-            {"token", plan.token.empty() ? json() : json(plan.token)}};
+            {"plan_id", plan.token.empty() ? json() : json(plan.token)}};
 }
 
 bool is_partial_restore(const RestorePlan& plan) {

@@ -157,7 +157,7 @@ Json json_of(const RestorePreview& preview) {
                  {"adds_agents_user", auth == AuthStep::admit_agents},
                  {"without_quorum", plan.without_quorum},
                  {"losses", Json::array()},
-                 {"token", plan.token.empty() ? Json() : Json(plan.token)}};
+                 {"plan_id", plan.token.empty() ? Json() : Json(plan.token)}};
     if (!plan.source.ancestry.empty()) {
         const BackupOwner& owner = plan.source.ancestry.front().parent;
         json["cluster_name"] = owner.name;

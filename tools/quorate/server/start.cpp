@@ -300,7 +300,7 @@ Result<void> print_invitation(const machine::Layout& layout, Span valid_for) {
         if (accepted && is_adopting(accepted->state.record)) {
             std::cout
                 << "To adopt another member, add this to quorate adopt apply on its machine before "
-                << utc_text(token.ends) << ":\n  --join-token " << token.text << std::endl;
+                << utc_text(token.ends) << ":\n  --token " << token.text << std::endl;
             return {};
         }
         const auto etcd = QUORATE_TRY(agent::read_owners_etcd(layout));
@@ -308,8 +308,8 @@ Result<void> print_invitation(const machine::Layout& layout, Span valid_for) {
         if (etcd) words = access_words(etcd->start().access);
         std::cout << "To add a new member, give its machine a unit for etcd, and run before "
                   << utc_text(token.ends) << ":\n  sudo quorate adopt add --unit "
-                  << (etcd ? etcd->start().unit : "UNIT") << " --server " << door
-                  << " --join-token " << token.text;
+                  << (etcd ? etcd->start().unit : "UNIT") << " --server " << door << " --token "
+                  << token.text;
         // The copy of the password is on this machine only.
         if (etcd && etcd->keys().login) words.back() = "FILE";
         for (const std::string& word : words)

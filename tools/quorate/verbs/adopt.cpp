@@ -64,7 +64,7 @@ Result<AdoptionPlan> plan_of(const AdoptArguments& arguments, const EtcdUnit& un
 }
 
 std::string apply_command(const AdoptArguments& arguments, const std::string& token) {
-    std::string line = "sudo quorate adopt apply --token " + token;
+    std::string line = "sudo quorate adopt apply --approve " + token;
     if (!arguments.unit.empty()) line += " --unit " + as_word(arguments.unit);
     if (arguments.dir != default_service_dir) line += in_dir(home_at(arguments.dir));
     if (arguments.port_base != servers::default_port_base)
@@ -91,8 +91,7 @@ Result<void> print_next_command(const AdoptArguments& arguments, const AdoptionP
     if (plan.has_agents || plan.members.size() == 1) return {};
     const auto token = QUORATE_TRY(join_token_of(home_at(arguments.dir), hours(1)));
     std::cout << "Within an hour, run this on the machine of each other member:\n  "
-              << apply_command(arguments, plan.token) << " --join-token " << token.text
-              << std::endl;
+              << apply_command(arguments, plan.token) << " --token " << token.text << std::endl;
     return {};
 }
 
@@ -100,8 +99,7 @@ Result<AdoptionRequest> request_to_apply(const AdoptArguments& arguments, const 
     AdoptionRequest request{.access = with_absolute_paths(arguments.access),
                             .port_base = static_cast<std::uint16_t>(arguments.port_base)};
     if (!arguments.join_token.empty())
-        request.join_token =
-            QUORATE_TRY(servers::parse_token(arguments.join_token, "--join-token"));
+        request.join_token = QUORATE_TRY(servers::parse_token(arguments.join_token, "--token"));
     if (unit.has_drop_in()) return request;
     request.plan = QUORATE_TRY(plan_of(arguments, unit));
     if (arguments.token == request.plan->token) return request;
@@ -110,7 +108,7 @@ Result<AdoptionRequest> request_to_apply(const AdoptArguments& arguments, const 
                        : "is not that of the cluster as it is now: its members "
                          "have changed, or it is another one; run quorate adopt "
                          "plan again",
-                   "--token");
+                   "--approve");
 }
 
 Result<AdoptionRequest> request_to_undo(const AdoptArguments& arguments, const EtcdUnit& unit) {
@@ -225,15 +223,15 @@ void add_adopt(const Verb& program) {
     for (const Verb& verb : {apply, undo, add})
         verb.add_option("--timeout", arguments->timeout, "how long to wait").show_default();
     add_output(plan, arguments->output);
-    apply.add_option("--token", arguments->token, "token that quorate adopt plan has printed");
-    apply.add_option("--join-token", arguments->join_token,
+    apply.add_option("--approve", arguments->token, "id of the plan to carry out");
+    apply.add_option("--token", arguments->join_token,
                      "for all members but the first: from quorate token create on an adopted one");
     add.add_flag("--cluster-init", arguments->founds, "found a new cluster");
     add.add_list(
            "--server", [arguments](const std::string& door) { arguments->doors.push_back(door); },
            "the machine of another member, as https://HOST:2382")
         .excludes({"--cluster-init"});
-    add.add_option("--join-token", arguments->join_token, "from quorate token create there")
+    add.add_option("--token", arguments->join_token, "from quorate token create there")
         .needs("--server");
     run.add_flag(describe_option, arguments->describes, "only note the options, for adopt add");
     undo.add_flag("--force", arguments->is_forced,

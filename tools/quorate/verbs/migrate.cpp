@@ -60,8 +60,9 @@ class MigrationCommand {
             return finish_for_lost_keeper(*other);
         const auto state = QUORATE_TRY(as_input(planned()));
         if (is_taken_over(state) || state.token != arguments_.token)
-            return failure_of(FailureCause::refusal,
-                              "the token does not match the latest plan; run quorate migrate plan");
+            return failure_of(
+                FailureCause::refusal,
+                "the plan id does not match the latest plan; run quorate migrate plan");
         if (!arguments_.then.empty()) {
             auto lock = QUORATE_TRY(with_cause(FailureCause::refusal, clients_.attend()));
             attendance_.emplace(std::move(lock));
@@ -121,7 +122,7 @@ class MigrationCommand {
         if (arguments_.token != claim.token)
             return failure_of(FailureCause::refusal,
                               "clients may have switched, and written to the new cluster. To use "
-                              "the old store again without these writes, add --token " +
+                              "the old store again without these writes, add --approve " +
                                   claim.token);
         QUORATE_TRY(from_cluster(replace_claim(layout_, claim, std::nullopt)));
         std::cout << "the migration is cancelled, and the new cluster keeps its data. Stop its "
@@ -372,7 +373,7 @@ void add_migrate(const Verb& program) {
     add_migrate_plan(verb);
 
     const Verb applied = add("apply", "has the cluster carry out the plan, and watches it");
-    applied.add_option("--token", arguments->token, "token printed by plan").required();
+    applied.add_option("--approve", arguments->token, "id of the plan to carry out").required();
     // Options are read while the command is still root. The service's user may restart no unit.
     const std::function<void(const std::string&)> take_then =
         [arguments](const std::string& command) {
@@ -397,8 +398,7 @@ void add_migrate(const Verb& program) {
 
     const Verb aborted =
         add("abort", "cancels the migration; the old store accepts writes as before");
-    aborted.add_option("--token", arguments->token,
-                       "the token of the plan; needed after the switch");
+    aborted.add_option("--approve", arguments->token, "id of the plan; needed after the switch");
     add_source(aborted, arguments->source);
     aborted.add_option("--timeout", arguments->timeout, "how long to wait for each step")
         .show_default();

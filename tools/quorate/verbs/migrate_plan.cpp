@@ -232,7 +232,7 @@ Json plan_as_json(const Trial& trial, const Capacity& capacity, const std::strin
             {"copy_us", trial.copying.us},
             {"expected_stop_us", expected_stop.us},
             {"expected_duration_us", expected_duration(trial, capacity).us},
-            {"token", token}};
+            {"plan_id", token}};
 }
 
 std::string token_of(const migration::MigrationSource& source, const ClusterStatus& status) {
@@ -320,7 +320,7 @@ Result<void> plan_migration(const PlanArguments& arguments) {
         std::cout << json_lines(plan_as_json(trial, capacity, state.token)) << std::endl;
     else
         print_plan(trial, capacity,
-                   "quorate migrate apply --token " + state.token + in_dir(layout));
+                   "quorate migrate apply --approve " + state.token + in_dir(layout));
     return {};
 }
 

@@ -133,7 +133,7 @@ std::string render_offer(const agent::RecoveryOffer& offer, const MemberReports&
     if (!silent.empty())
         text += "If an unreachable replica can be brought back, do that instead of a rebuild.\n";
     return text + "To rebuild the cluster from " + named({plan.survivors.front().ordinal}) +
-           ":\n  " + apply + " --token " + plan.token + "\n";
+           ":\n  " + apply + " --approve " + plan.token + "\n";
 }
 
 // What a rebuild does not use, although it may have the writes that the rebuild would lose.
@@ -223,7 +223,7 @@ void add_recover(const Verb& program, NewLocator new_locator) {
     planned.runs([arguments] { return plan(*arguments); });
     const Verb applied = verb.add_verb("apply", "carries out the plan");
     arguments->locator->add_options(applied);
-    applied.add_option("--token", arguments->token, "token printed by plan").required();
+    applied.add_option("--approve", arguments->token, "id of the plan to carry out").required();
     add_backup_options(applied, *arguments);
     applied
         .add_option("--timeout", arguments->timeout,

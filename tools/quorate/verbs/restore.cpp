@@ -87,7 +87,7 @@ class RestoreCommand {
         if (plan.token != arguments_.token)
             return failure_of(
                 FailureCause::refusal,
-                "the token does not match the latest plan, and only that is kept; run "
+                "the plan id does not match the latest plan, and only that is kept; run "
                 "quorate restore plan again");
         QUORATE_TRY(check_are_planned_files(arguments_.source, plan.source));
         if (planned.partial.selection) return apply_keys(planned.partial, plan.source);
@@ -117,9 +117,10 @@ class RestoreCommand {
         plan.without_quorum = token_of(plan, record_) != arguments_.token;
         bind_plan(plan, record_);
         if (plan.token != arguments_.token)
-            return failure_of(FailureCause::refusal,
-                              "the token does not match this snapshot and the current cluster; run "
-                              "kubectl quorate restore plan");
+            return failure_of(
+                FailureCause::refusal,
+                "the plan id does not match this snapshot and the current cluster; run "
+                "kubectl quorate restore plan");
         QUORATE_TRY(check_consent(preview.losses, plan.source.accepted_losses, plan.source.place));
         plan.source.place = *scratch_ / "snapshot.db";
         return apply_restore(target_, restores_, plan, timeout_);
@@ -252,7 +253,7 @@ void add_restore(const Verb& program, NewLocator new_locator) {
         add_source_content(one, *arguments);
     }
     arguments->add_format(plan);
-    apply.add_option("--token", arguments->token, "token printed by plan").required();
+    apply.add_option("--approve", arguments->token, "id of the plan to carry out").required();
     add_watch_time(apply, *arguments);
 }
 
@@ -267,7 +268,7 @@ Verb add_restore_with_kept_plan(const Verb& program, NewLocator new_locator) {
     add_source_content(plan, *arguments);
     arguments->locator->add_options(plan);
     arguments->add_format(plan);
-    apply.add_option("--token", arguments->token, "token printed by plan").required();
+    apply.add_option("--approve", arguments->token, "id of the plan to carry out").required();
     apply.add_option("source", arguments->source.place, "snapshot file, if plan prints it");
     apply.add_option("--identity", arguments->source.private_key,
                      "private key file, if plan prints it");
