@@ -37,7 +37,7 @@
 namespace quorate::agent {
 namespace {
 
-// Readers of a journal take the ordinal from this name, and that of an adopted member may be any.
+// Readers of a journal take the ordinal from this name. An adopted member's own name may have none.
 std::string journal_owner(const AgentConfig& config) {
     return config.adopted ? "server-" + std::to_string(config.self.value)
                           : config.network.members.at(config.self.value).name;

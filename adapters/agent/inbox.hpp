@@ -30,7 +30,7 @@ class Inbox {
 
     const State& state() const { return engine_.state(); }
     Instant now() { return clock_.now(); }
-    // False while state() is that of the agent's former life, until AgentStarted is in the journal.
+    // False until AgentStarted is in the journal. Until then state() is from before the restart.
     bool has_started() const { return state().facts.started_at != former_start_; }
 
     void post(Observation observation);

@@ -16,7 +16,7 @@ namespace {
 
 constexpr Span jump_worth_logging = seconds(10);
 
-// The own list may still be that of a former epoch, so the record must agree.
+// This member's list of members may be from before a rebuild, so the record must agree.
 bool has_desired_size(const Facts& facts) {
     if (!facts.desired || !facts.own_list || !facts.record) return false;
     std::size_t recorded = 0;

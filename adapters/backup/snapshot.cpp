@@ -305,7 +305,7 @@ Result<Listed> list_snapshots(store::ObjectStore& store) {
         // Other files may lie there, too. A name of ours begins with a time: 20261221T224956.
         if (!name.ends_with(manifest_suffix) || name.size() < 9 || name[8] != 'T') continue;
         const auto text = read_small(store, name);
-        // It may be the newest one: without it, the list would be that of another store.
+        // A manifest that cannot be read now may be the newest, so no list is given without it.
         if (!text && text.error().kind != FailureKind::refused) return tl::unexpected(text.error());
         auto manifest = text ? parse_manifest(*text, name) : tl::unexpected(text.error());
         if (manifest && manifest_object(manifest->name) != name)

@@ -182,7 +182,7 @@ Result<FoundState> find_time(const Listed& listed, std::span<const StoredBackup>
     const auto later = std::ranges::find_if(
         changes, [&](const SavedChanges& saved) { return saved.until > state->until; });
     if (later == changes.end()) return FoundState{*state};
-    // Changes carry no time of their own, only that of the piece.
+    // A change has no time of its own: only the time at which its piece was saved is known.
     if (later->at <= time + saving_delay)
         return FoundState{*state, "the changes that were saved at " + utc_text(later->at) +
                                       " are left out, although some may be older than --at; to "
@@ -399,7 +399,7 @@ Result<std::string> fetch_point(store::ObjectStore& store, const Point& point, c
                            point.revision);
     if (changes.empty()) QUORATE_TRY(merge.begin());
     revisions::LeaseTimes leases;
-    // The disk may be that of running members, and no manifest bounds the size of the changes.
+    // Running members may use this disk too, and no manifest bounds the size of the changes.
     Result<void> room;
     std::uint64_t unchecked = 0;  // in bytes
     for (const Piece& piece : point.pieces) {

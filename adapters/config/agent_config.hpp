@@ -25,7 +25,7 @@ struct SideProgramSpec {
     std::filesystem::path program;
     std::vector<std::string> arguments;
     std::vector<std::string> environment;  // exactly these, NAME=value
-    std::filesystem::path log;             // of its output; empty: that of the agent
+    std::filesystem::path log;             // of its output; empty: the agent's log
     Span grace = seconds(20);              // from SIGTERM to SIGKILL
     BackoffBounds backoff{milliseconds(200), seconds(30)};
 };

@@ -16,10 +16,10 @@ namespace quorate::disk {
 struct MemberFiles {
     std::filesystem::path db;
     std::filesystem::path wal;   // the directory of the segments
-    std::filesystem::path snap;  // that of the .snap files
+    std::filesystem::path snap;  // the directory of the .snap files
 };
 
-// Those of etcd's directory `member`.
+// The paths inside etcd's directory `member`.
 MemberFiles files_of_member(const std::filesystem::path& member);
 
 struct MemberLog {

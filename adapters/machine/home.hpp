@@ -9,10 +9,10 @@
 
 namespace quorate::machine {
 
-// Whether the directory is that of a pod's agent.
+// Whether the directory belongs to the agent in a pod.
 bool is_pod(const Layout& layout);
 
-// Whether it is that of a server of a cluster.
+// Whether the directory belongs to a server.
 bool is_server(const Layout& layout);
 
 // Absolute and without "..", so that it is valid in any working directory.

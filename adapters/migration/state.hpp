@@ -81,7 +81,7 @@ struct MigrationClaim {
     std::string directory;  // its --dir
     std::string source;     // MigrationSource::place, without parameters
     std::string token;
-    MigrationPhase phase = MigrationPhase::planned;  // see core/rules/migration_takeover.hpp
+    MigrationPhase phase = MigrationPhase::planned;  // see core/rules/shared_migration.hpp
     bool runs = false;                               // false: it is done, or has parked
     bool operator==(const MigrationClaim&) const = default;
 };

@@ -30,7 +30,7 @@ class NewestRecords {
         all_.push_back({disk::fnv1a64(user_key(value)), key.place, key.deletes, content});
     }
 
-    // Those of keys that exist, sorted by key.
+    // The records of the keys that exist, sorted by key.
     std::vector<Record> live() && {
         std::sort(all_.begin(), all_.end(), [](const Record& a, const Record& b) {
             return std::tie(a.key, a.place) < std::tie(b.key, b.place);

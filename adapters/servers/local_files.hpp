@@ -31,7 +31,7 @@ struct ServerOptions {
     bool operator==(const ServerOptions&) const = default;
 };
 
-// Those of etcd, unless it is adopted, and that for the reports of agents.
+// The port for the reports of other agents, and etcd's ports unless the member is adopted.
 std::vector<std::uint16_t> ports_of_replica(const ServerOptions& options);
 
 // As in a Greeting.

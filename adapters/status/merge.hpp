@@ -66,7 +66,7 @@ std::optional<Ordinal> lease_holder_in(const std::vector<AgentStatus>& answers);
 
 ClusterStatus merge(const Known& known, const std::vector<AgentStatus>& answers);
 
-// Those of `parked` and of the problems, for a place that knows more than the agents do.
+// The next steps of `parked` and of the problems, so that a place can make them more exact.
 std::vector<NextStep*> next_steps_in(ClusterStatus& status);
 
 // Steady, and without a problem.

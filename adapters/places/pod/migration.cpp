@@ -26,7 +26,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// Of vCluster with its own distribution, and with that of k3s.
+// Where vCluster keeps kine's database: with its own distribution, and with k3s.
 constexpr const char* kine_files[] = {"state.db", "server/db/state.db"};
 constexpr const char* completed_note = "migrated";
 constexpr const char* staged_copy = "migration-copy";

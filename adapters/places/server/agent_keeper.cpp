@@ -25,8 +25,8 @@ agent::Choices choices_in(const machine::Layout& layout) {
     return kept_setup(layout).value_or(machine::Setup()).choices;
 }
 
-// Both resolvers must take a server's name from the hosts file alone. That of gRPC would also ask
-// DNS for the other family of addresses, and Go may leave the work to the machine's resolver.
+// A server's name must be looked up in the hosts file alone. gRPC's own resolver would also ask DNS
+// for the other family of addresses, and etcd's Go runtime may use the machine's resolver.
 std::vector<std::string> agent_environment() {
     std::vector<std::string> all = whole_environment();
     std::erase_if(all, [](const std::string& one) {

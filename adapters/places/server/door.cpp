@@ -126,7 +126,8 @@ std::vector<ReplicaAddress> members_of_servers(const machine::Layout& layout,
     return members;
 }
 
-// The agents look for that of a member on the host of its peer URL. Blocks.
+// Other agents reach a member's agent on the host of the member's peer URL, so the server must
+// listen there. Blocks while it resolves that host.
 std::string wrong_peer_host(const ReplicaAddress& member, const ServerOptions& options) {
     const auto address = resolve(etcd::parse_url(member.peer_url).value_or(etcd::Url()).host);
     if (address && closed_port_of(*address, options).empty()) return "";

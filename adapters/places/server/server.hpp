@@ -32,7 +32,7 @@ Result<ServerEnd> run_server(const machine::Layout& layout, const std::filesyste
 // The address at which the other servers and clients are to reach this one.
 std::string own_address(const LocalServer& server);
 
-// Those that a person has named, and those of all other servers that this one has met.
+// The URLs given with --server, and the URLs of all other servers that this one has met.
 std::vector<std::string> known_doors(const LocalServer& server);
 
 // Writes what this server needs to join again, if it has a directory for that.

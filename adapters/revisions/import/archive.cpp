@@ -307,7 +307,7 @@ class Encrypted final : public Reader {
     std::unique_ptr<store::ProgramFilter> age_;
 };
 
-// The magic alone is not enough: zstd may leave that of a small database at the same offset. The
+// bbolt's magic alone is not enough: zstd may leave it at the same offset in a small database. The
 // first page has the id 0, and no other format begins with a zero.
 bool is_bbolt(std::string_view head) {
     return head.size() > 16 && head[0] == '\0' && head.substr(16, 4) == bbolt_magic;

@@ -1,5 +1,5 @@
 // Limits what one backup may unpack to. A hundred kilobytes can be compressed from gigabytes, and
-// the disk may be that of running members.
+// running members may use the same disk.
 #pragma once
 
 #include <cstdint>

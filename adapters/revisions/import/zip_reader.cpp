@@ -102,7 +102,7 @@ struct ZipReader::Parts {
         return {};
     }
 
-    // A writer to a pipe, and always that of Go, puts checksum and sizes after the content.
+    // Go's zip writer, and any that writes to a pipe, puts checksum and sizes after the content.
     Result<void> take_descriptor(std::string_view& bytes) {
         if (!hold(4, bytes)) return {};
         const std::size_t signature = held.starts_with("PK\x07\x08") ? 4 : 0;

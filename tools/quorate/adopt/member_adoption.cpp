@@ -152,7 +152,7 @@ class MemberAdoption {
         return accepted && has_another_agent(accepted->state, self_);
     }
 
-    // A connection from before could be that of an etcd that is stopping.
+    // An earlier connection could still lead to the etcd that is stopping.
     std::unique_ptr<etcd::Client> new_client(const ReplicaAddress& member) const {
         const agent::EtcdKeys& keys = etcd_->keys();
         auto client = etcd::Client::create(

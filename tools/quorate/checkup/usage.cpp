@@ -87,7 +87,7 @@ Result<void> usage_of_member(const UsageArguments& arguments, const Result<Servi
     if (!member) return from_cluster(member.error());
     QUORATE_TRY(make_directory(scratch.path()));
     const Bytes size = member->client->status(seconds(30)).db_size;
-    // The disk may be that of running members. The parts take less than half as much again.
+    // Running members may use this disk too. The parts take less than half as much again.
     QUORATE_TRY(check_room(scratch.path(), size.value + size.value / 2));
     const auto copied = member->client->snapshot(scratch / "db", usage_download_max);
     const std::string no_snapshot = member->origin.member + ": sent no snapshot: ";

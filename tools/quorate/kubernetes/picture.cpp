@@ -14,7 +14,7 @@ namespace {
 
 using Row = std::vector<std::string>;
 
-// The restarts of etcd's container, without those of a control plane. Null: it was never started.
+// How often etcd's container has restarted; other containers do not count. Null: it never started.
 Json restarts_in(const Json& pod) {
     for (const Json& status : field(pod, "/status/containerStatuses"))
         if (text_field(status, "/name") == "quorate") return field(status, "/restartCount");

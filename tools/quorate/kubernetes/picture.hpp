@@ -32,7 +32,7 @@ enum class Width { normal, wide };  // only the second has ids
 std::string render_replicas(const Picture& picture, Width width, std::int64_t now);
 // What follows that table: the operation, the backup, the pods that did not answer, the problems.
 std::string render_findings(const Picture& picture, const std::string& growth = {});
-// Only those of its lines that say what is wrong.
+// Only the lines of render_findings that say what is wrong.
 std::string render_problems(const Picture& picture);
 
 }  // namespace quorate::cli::kubectl

@@ -17,7 +17,7 @@
 #include "adapters/revisions/snapshot_writer.hpp"
 #include "adapters/servers/local_files.hpp"
 #include "adapters/status/findings.hpp"
-#include "core/rules/migration_takeover.hpp"
+#include "core/rules/shared_migration.hpp"
 #include "tools/quorate/accept_loss.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/migration/claim.hpp"

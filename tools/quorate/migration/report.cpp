@@ -7,7 +7,7 @@
 #include "adapters/questions/records.hpp"
 #include "adapters/status/json_codec.hpp"
 #include "core/explain.hpp"
-#include "core/rules/migration_takeover.hpp"
+#include "core/rules/shared_migration.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/home.hpp"
 

@@ -10,7 +10,7 @@
 #include "adapters/migration/open_source.hpp"
 #include "core/base/names.hpp"
 #include "core/explain.hpp"
-#include "core/rules/migration_takeover.hpp"
+#include "core/rules/shared_migration.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/cli/umask.hpp"
 #include "tools/quorate/accept_loss.hpp"
