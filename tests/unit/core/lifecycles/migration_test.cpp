@@ -2,6 +2,7 @@
 
 #include "core/explain.hpp"
 #include "core/lifecycles/migration.hpp"
+#include "core/rules/shared_migration.hpp"
 
 namespace quorate {
 namespace {
@@ -102,6 +103,23 @@ TEST_F(MigrationRules, AnAbortBeforeOrAfterTheMigrationLeavesTheTargetAlone) {
     EXPECT_EQ(after({ok, ok}), "G21 G22 G23");
     now = {MigrationPhase::aborted, false};
     EXPECT_EQ(after({ok, failed}), "G24 G03");
+}
+
+TEST(SharedMigration, AMajorityKnowsBeforeTheSourceClosesOrAClientSwitches) {
+    EXPECT_TRUE(must_be_shared_first(MigrationPhase::closing));
+    EXPECT_TRUE(must_be_shared_first(MigrationPhase::switching));
+}
+
+TEST(SharedMigration, TheSourceReopensWithoutAMajority) {
+    EXPECT_FALSE(must_be_shared_first(MigrationPhase::following));
+    EXPECT_FALSE(must_be_shared_first(MigrationPhase::reverting));
+}
+
+TEST(SharedMigration, AnotherServerSetsNoDataAsideThatClientsMayUse) {
+    for (const MigrationPhase phase :
+         {MigrationPhase::switching, MigrationPhase::done, MigrationPhase::reverting})
+        EXPECT_EQ(phase_to_abort_from(phase), std::nullopt);
+    EXPECT_EQ(phase_to_abort_from(MigrationPhase::closing), MigrationPhase::copying);
 }
 
 }  // namespace
