@@ -190,7 +190,7 @@ BackupOutcome ContinuousBackup::read_member() {
         return fail_with(
             "etcd's authentication refuses the backup; give the role root to the user that is "
             "named "
-            "after the backup's certificate (docs/machine/clients.md#authentication)");
+            "after the backup's certificate (docs/servers/clients.md#authentication)");
     auto* next = std::get_if<etcd::NextChanges>(&answer);
     if (const auto* no = std::get_if<Refused>(&answer); no && no->refusal == Refusal::compacted)
         return BackupOutcome::compacted;

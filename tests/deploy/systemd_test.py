@@ -228,7 +228,7 @@ class FromUpToAServer(WithMachines):
         super().setUp()
         self.a.must("useradd --create-home ann; echo 'ann ALL=NOPASSWD: ALL' >/etc/sudoers.d/ann")
         self.as_ann("quorate up --detach; quorate wait --timeout 5m")
-        for line in commands_in("docs/machine/run.md", "## Start at boot"):
+        for line in commands_in("docs/servers/trial.md", "## Start at boot"):
             self.as_ann(line)
 
     def as_ann(self, line):

@@ -168,7 +168,7 @@ TEST_F(NamedClients, BadInputChangesNothing) {
 
 TEST_F(NamedClients, PatroniKeepsItsPrimaryWhenAuthenticationIsTurnedOn) {
     if (Patroni::is_too_old())
-        GTEST_SKIP() << "this etcd needs a newer Patroni in the PATH (docs/machine/clients.md)";
+        GTEST_SKIP() << "this etcd needs a newer Patroni in the PATH (docs/servers/clients.md)";
     Patroni patroni(dir / "patroni");
     patroni.start(must({"client", "add", "patroni", "--password-file", password_file, "--to",
                         dir / "etcd", "--group", Patroni::group()}));

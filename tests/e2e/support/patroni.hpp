@@ -29,7 +29,7 @@ class Patroni {
             eventually([&] { return !alive(postgres); });
     }
 
-    // For the etcd under test (docs/machine/clients.md).
+    // For the etcd under test (docs/servers/clients.md).
     static bool is_too_old() {
         return etcd_release()->version >= Version{3, 5, 0} &&
                run({"patroni", "--version"}).out.starts_with("patroni 3.");
