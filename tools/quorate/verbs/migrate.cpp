@@ -78,8 +78,10 @@ class MigrationCommand {
         const bool joins = running && arguments_.source.accepted_losses.empty() &&
                            (!attendance_ || !running->then.empty());
         QUORATE_TRY(joins ? watch(running->id) : ask_and_watch(false));
-        // An earlier command has begun the switch, and was killed.
-        return attendance_ && !has_switched_ ? switch_when_done(state) : Result<void>();
+        if (!attendance_ || has_switched_) return {};
+        // An earlier command has begun the switch, and was killed. The phase has changed since
+        // `state` was read, and the other servers must not be given the former one.
+        return switch_when_done(QUORATE_TRY(planned()));
     }
 
     Result<void> abort() {
@@ -123,7 +125,7 @@ class MigrationCommand {
             return failure_of(FailureCause::refusal,
                               "clients may have switched, and written to the new cluster. To use "
                               "the old store again without these writes, add --approve " +
-                                  claim.token);
+                                  as_word(claim.token));
         QUORATE_TRY(from_cluster(replace_claim(layout_, claim, std::nullopt)));
         std::cout << "the migration is cancelled, and the new cluster keeps its data. Stop its "
                      "clients; then, if the old store refuses writes, run: "
