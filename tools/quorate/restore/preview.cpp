@@ -120,7 +120,7 @@ std::string render(const RestorePreview& preview, const std::string& apply) {
             "The cluster has no quorum. The restore goes on without replicas whose agents do not "
             "answer; make sure that they do not serve clients that this machine cannot see.\n";
     for (const Loss& loss : losses)
-        given_up += "will give up " + std::string(word_of(loss.kind)) + ": " + loss.text + "\n";
+        given_up += "will lose " + std::string(word_of(loss.kind)) + ": " + loss.text + "\n";
     return origin_in_words(preview) + "will restore " + plan.name +
            (at == Instant{} ? "" : ", as of " + utc_text(at)) + ": revision " +
            std::to_string(content.revision.value) + ", " + render_keys(content.keys) + "; " +
