@@ -177,6 +177,21 @@ class RunningServer(unittest.TestCase):
             run(QUORATE, *apply)
             self.assertEqual(self.etcdctl("get /k --print-value-only"), "kept\n")
 
+    def test_a_store_beside_an_endpoint_is_written_as_its_owner(self):
+        run("install", "-d", "-o", "quorate", "/srv/other-store")
+        certificates = shutil.copytree(DIR / "pki", "/srv/certificates", copy_function=shutil.copyfile)
+        run("chmod", "-R", "a+rX", certificates)
+        endpoint = re.search(r"https://[^,'\s]+", (DIR / "client.env").read_text()).group(0)
+        run(QUORATE, "snapshot", "create", "file:///srv/other-store", "--endpoint", endpoint, "--cert-dir", certificates)
+        self.assertEqual({file.owner() for file in pathlib.Path("/srv/other-store").rglob("*")}, {"quorate"})
+
+    def test_status_offers_no_command_that_the_service_has_written(self):
+        state = DIR / "cluster/migration.json"
+        state.write_text(json.dumps({"source": "sqlite:/a", "phase": "following", "token": "1; b", "then": "planted"}))
+        state.chmod(0o644)
+        self.addCleanup(state.unlink)
+        self.assertRegex(attempt(QUORATE, "status").stdout, "--approve '1; b' .*--then YOUR-COMMAND")
+
     def test_a_database_is_not_restored_without_the_files_beside_it(self):
         shutil.copy(next(DIR.glob("replica-0/**/snap/db")), HOME / "db")
         self.assertIn("files beside it", attempt(QUORATE, "restore", "plan", "db").stderr)

@@ -10,6 +10,7 @@
 #include "core/rules/shared_migration.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/home.hpp"
+#include "tools/quorate/user/path_owners.hpp"
 
 namespace quorate::agent {
 
@@ -84,12 +85,13 @@ MigrationReport report_of(const machine::Layout& layout, const OthersMigration& 
     report.step = "it ran on " + keeper + ", which was removed or has lost its files";
     if (is_done) return report;
     report.step += old_store_by(other);
-    report.go_back = abort + (may_be_in_use ? " --approve " + claim.token : "") + in_dir(layout);
+    report.go_back =
+        abort + (may_be_in_use ? " --approve " + as_word(claim.token) : "") + in_dir(layout);
     if (!may_be_in_use) return report;
     report.step +=
         ". If the old store refuses writes, this cluster has all its data: switch all clients, and "
         "continue. If it accepts writes, this cluster is out of date: cancel";
-    report.go_on = "quorate migrate apply --approve " + claim.token + in_dir(layout);
+    report.go_on = "quorate migrate apply --approve " + as_word(claim.token) + in_dir(layout);
     return report;
 }
 
@@ -124,8 +126,11 @@ std::optional<MigrationReport> unfinished_migration(const machine::Layout& layou
     const auto state = files.read_state().value_or(std::nullopt);
     if (!state) return std::nullopt;
     const migration::ClientSwitch clients(files.folder());
-    const std::string then = request ? request->then : state->then;
-    const std::string apply = "quorate migrate apply --approve " + state->token + in_dir(layout);
+    std::string then = request ? request->then : state->then;
+    // Under sudo, --then runs as root. The kept command is in a file that the service can write.
+    if (!then.empty() && (is_server(layout) || caller_of_sudo())) then = "YOUR-COMMAND";
+    const std::string apply =
+        "quorate migrate apply --approve " + as_word(state->token) + in_dir(layout);
     MigrationReport report{state->source.place,
                            state->phase,
                            state->revision,
@@ -135,7 +140,7 @@ std::optional<MigrationReport> unfinished_migration(const machine::Layout& layou
                            "quorate migrate abort" + in_dir(layout)};
     if (state->phase == MigrationPhase::done && !(request && request->aborts)) {
         if (!clients.is_unfinished()) return std::nullopt;
-        report.go_back += " --approve " + state->token;
+        report.go_back += " --approve " + as_word(state->token);
         report.runs = clients.is_running();
         report.step = report.runs ? "runs --then"
                                   : "--then has not succeeded, and clients of the old store cannot "

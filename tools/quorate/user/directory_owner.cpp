@@ -71,7 +71,13 @@ std::vector<fs::path> places_read_by(const Invocation& command) {
     };
     for (const std::string& value : command.instead_of_dir)
         add(value);
-    if (!places.empty()) return places;
+    if (!places.empty()) {
+        // The directories beside --endpoint, such as a store. A password's file is only read.
+        for (const std::string& value : command.paths)
+            if (std::error_code missing; !fs::is_regular_file(path_in(value), missing))
+                add(path_in(value));
+        return places;
+    }
     if (command.dir)
         add(home_at(command.dir->empty() ? default_dir() : *command.dir).root());
     else
