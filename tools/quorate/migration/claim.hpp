@@ -32,8 +32,8 @@ enum class Claiming {
     aborts,  // or there is none, as after a give-up of the servers that knew it
 };
 
-// Records for all servers that the migration of this one runs in that phase. Refused: the claim is not
-// this server's. Unavailable: no majority answers.
+// Records for all servers that the migration of this one runs in that phase. Refused: the claim is
+// not this server's. Unavailable: no majority answers.
 Result<void> share_phase(const machine::Layout& layout, const migration::MigrationState& state,
                          MigrationPhase phase, Claiming claiming);
 // The same when it no longer runs. Gives up the claim if nothing is left of the migration.
