@@ -43,7 +43,8 @@ struct Pod : testing::Test {
             "--kill-child=KILL",
             "/bin/sh",
             "-c",
-            "mount -t tmpfs none /run && mkdir -p " + account + " && cd " + account +
+            "mount -t tmpfs none /run && mkdir -p /data && mount -t tmpfs none /data && mkdir -p " +
+                account + " && cd " + account +
                 " && echo ns > namespace && echo token > token && cp " +
                 (root / "pki/ca.crt").string() + " . && cd / && exec \"$@\"",
             "sh",
