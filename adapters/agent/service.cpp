@@ -190,12 +190,6 @@ struct Service::Shared {
         if (id == OperationId{}) return "the request names no operation";
         return ask_core(CancelRequested{id}, id, &RequestState::cancel_at);
     }
-
-    // Does not wait for the agent's own work on the volume. Each of the two accepts what the other
-    // has changed.
-    Result<std::string> set_aside(const std::vector<std::filesystem::path>& purged) const {
-        return kept_folders_text(QUORATE_TRY(kept_after_purge({config.paths.volume}, purged)));
-    }
 };
 
 Service::Service(std::unique_ptr<Shared> shared) : shared_(std::move(shared)) {}
@@ -215,13 +209,11 @@ Result<std::unique_ptr<Service>> Service::start(const AgentConfig& config,
     shared->post = std::move(post);
     Shared* raw = shared.get();
     auto server = api::Server::start(
-        config.paths.socket,
-        {[raw] { return raw->status(); }, [raw] { return raw->recently(); },
-         [raw] { return raw->plan(); },
-         [raw](const std::string& token) { return raw->approved(token); },
-         [raw](const std::vector<std::filesystem::path>& purged) { return raw->set_aside(purged); },
-         [raw](const std::string& json) { return raw->request(json); },
-         [raw](OperationId id) { return raw->cancel(id); }});
+        config.paths.socket, {[raw] { return raw->status(); }, [raw] { return raw->recently(); },
+                              [raw] { return raw->plan(); },
+                              [raw](const std::string& token) { return raw->approved(token); },
+                              [raw](const std::string& json) { return raw->request(json); },
+                              [raw](OperationId id) { return raw->cancel(id); }});
     if (!server) return tl::unexpected(server.error());
     shared->server = std::move(*server);
     return std::unique_ptr<Service>(new Service(std::move(shared)));

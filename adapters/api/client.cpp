@@ -131,14 +131,6 @@ Result<void> Client::approve_recovery(const std::string& token, Span deadline) {
     return {};
 }
 
-Result<std::string> Client::set_aside(const std::vector<std::filesystem::path>& purge,
-                                      Span deadline) {
-    SetAsideRequest request;
-    for (const std::filesystem::path& folder : purge)
-        request.add_purge(folder.string());
-    return QUORATE_TRY(wire_->call(&Agent::Stub::SetAside, request, deadline)).json();
-}
-
 Result<std::string> Client::request_operation(const std::string& json, Span deadline) {
     OperationRequest request;
     request.set_json(json);

@@ -25,8 +25,6 @@ class Client {
     Result<std::string> status(Span deadline);
     Result<std::string> recover_plan(Span deadline);
     Result<void> approve_recovery(const std::string& token, Span deadline);
-    // Deletes these folders of former data, then returns what former data is left, as JSON.
-    Result<std::string> set_aside(const std::vector<std::filesystem::path>& purge, Span deadline);
     // Each returns the reason for which the agent refuses it; empty: the record has it.
     Result<std::string> request_operation(const std::string& json, Span deadline);
     Result<std::string> cancel_operation(OperationId id, Span deadline);

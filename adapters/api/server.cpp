@@ -101,15 +101,6 @@ class Service final : public Agent::Service {
         return done ? grpc::Status::OK : status_of(done.error());
     }
 
-    grpc::Status SetAside(grpc::ServerContext*, const SetAsideRequest* request,
-                          SetAsideReply* reply) override {
-        if (!handlers_.set_aside) return missing();
-        auto kept = handlers_.set_aside({request->purge().begin(), request->purge().end()});
-        if (!kept) return status_of(kept.error());
-        reply->set_json(*kept);
-        return grpc::Status::OK;
-    }
-
     grpc::Status RequestOperation(grpc::ServerContext*, const OperationRequest* request,
                                   OperationReply* reply) override {
         if (!handlers_.request_operation) return missing();

@@ -26,8 +26,6 @@ struct Handlers {
     std::function<std::vector<Explained>()> recent = {};  // for a new live view, the oldest first
     std::function<Result<std::string>()> recover_plan = {};  // JSON
     std::function<Result<void>(const std::string& token)> approve_recovery = {};
-    std::function<Result<std::string>(const std::vector<std::filesystem::path>& purge)> set_aside =
-        {};  // JSON
     // These two wait for the record, and return the agent's refusal; empty: there is none.
     std::function<Result<std::string>(const std::string& json)> request_operation = {};
     std::function<Result<std::string>(OperationId id)> cancel_operation = {};

@@ -477,12 +477,4 @@ std::optional<RecoveryOffer> offer_in(std::string_view text) {
 
 nlohmann::json json_of(const KeptFolder& kept) { return encoded(kept); }
 
-std::string kept_folders_text(const std::vector<KeptFolder>& kept) {
-    return line_of_json(encoded(kept));
-}
-
-std::vector<KeptFolder> kept_folders_in(std::string_view text) {
-    return decoded<std::vector<KeptFolder>>(parse_json(text));
-}
-
 }  // namespace quorate::agent

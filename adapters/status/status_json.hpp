@@ -40,7 +40,5 @@ nlohmann::json json_of(const RecoveryOffer& offer);
 std::optional<RecoveryOffer> offer_in(std::string_view text);
 
 nlohmann::json json_of(const KeptFolder& kept);
-std::string kept_folders_text(const std::vector<KeptFolder>& kept);
-std::vector<KeptFolder> kept_folders_in(std::string_view text);
 
 }  // namespace quorate::agent

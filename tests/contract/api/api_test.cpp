@@ -52,20 +52,6 @@ TEST_F(Api, StatusIsWhatTheHandlerSays) {
     EXPECT_EQ(*status, R"({"self":1})");
 }
 
-TEST_F(Api, WhatIsSetAsideIsListedOnceTheNamedFoldersAreGone) {
-    std::vector<fs::path> purged;
-    Handlers handlers;
-    handlers.set_aside = [&](const std::vector<fs::path>& folders) {
-        purged = folders;
-        return Result<std::string>("[]");
-    };
-    const auto server = serve(handlers);
-    const auto left = Client(socket).set_aside({"/data/set-aside/a", "/data/b"}, patience);
-    ASSERT_TRUE(left) << left.error().what;
-    EXPECT_EQ(*left, "[]");
-    EXPECT_EQ(purged, (std::vector<fs::path>{"/data/set-aside/a", "/data/b"}));
-}
-
 TEST_F(Api, ARefusalCarriesItsWords) {
     Handlers handlers;
     handlers.approve_recovery = [](const std::string& token) -> Result<void> {
