@@ -240,7 +240,8 @@ TEST_F(LongMigratingServers, GoOnAfterAShutdownAndAPowerCutOfTheOneThatKeepsIt) 
 TEST_F(LongMigratingServers, OfAnotherUserNeedRightsOnTheDatabaseAndRunThenAsRoot) {
     if (run({"setfacl", "--version"}).status != 0 || !start_kine(DatabaseKind::sqlite))
         GTEST_SKIP() << "no kine, or no setfacl";
-    form_empty(1);
+    // The other releases are in a cache that the service's user may be unable to reach.
+    form_empty(1, {"--etcd", etcd_release("3.4")->etcd});
     Machine& server = at('a');
     ASSERT_EQ(server.server().stop(SIGTERM), 0);
     ASSERT_EQ(run({"chown", "-R", "65534:65534", server.dir().parent_path()}).status, 0);
