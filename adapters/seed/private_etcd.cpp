@@ -56,18 +56,25 @@ std::vector<std::string> environment() {
     return {std::string("PATH=") + (path != nullptr ? path : "/usr/bin:/bin"), "ETCDCTL_API=3"};
 }
 
-Result<std::uint16_t> free_port() {
-    const int descriptor = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+// While the socket is open, the kernel gives its port to no other call and to no connection. etcd
+// can still listen there, since both set SO_REUSEADDR and this one does not listen (socket(7)).
+struct ReservedPort {
+    FileDescriptor socket;
+    std::uint16_t number = 0;
+};
+
+Result<ReservedPort> reserve_port() {
+    FileDescriptor socket(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
     sockaddr_in address{};
     address.sin_family = AF_INET;
     address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
     socklen_t size = sizeof address;
     auto* raw = reinterpret_cast<sockaddr*>(&address);
-    const bool bound = descriptor >= 0 && ::bind(descriptor, raw, size) == 0 &&
-                       ::getsockname(descriptor, raw, &size) == 0;
-    if (descriptor >= 0) ::close(descriptor);
-    if (!bound) return refused("no free port on 127.0.0.1", "etcd");
-    return ntohs(address.sin_port);
+    const int on = 1;
+    if (::bind(socket.get(), raw, size) != 0 || ::getsockname(socket.get(), raw, &size) != 0 ||
+        ::setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) != 0)
+        return unavailable("no free port on 127.0.0.1", "etcd");
+    return ReservedPort{std::move(socket), ntohs(address.sin_port)};
 }
 
 process::Spec spec_of(const PrivateEtcd::Options& options, const etcd::Endpoint& at) {
@@ -117,13 +124,11 @@ etcd::Client& PrivateEtcd::client() { return *parts_->client; }
 void PrivateEtcd::turn() { parts_->run->turn(); }
 
 Result<std::unique_ptr<PrivateEtcd>> PrivateEtcd::start(const Options& options, Span deadline) {
-    auto client_port = free_port();
-    auto peer_port = free_port();
-    if (!client_port) return tl::unexpected(client_port.error());
-    if (!peer_port) return tl::unexpected(peer_port.error());
+    const ReservedPort client_port = QUORATE_TRY(reserve_port());
+    const ReservedPort peer_port = QUORATE_TRY(reserve_port());
     const std::string scheme = options.pki ? "https://127.0.0.1:" : "http://127.0.0.1:";
-    const etcd::Endpoint at{scheme + std::to_string(*client_port),
-                            scheme + std::to_string(*peer_port)};
+    const etcd::Endpoint at{scheme + std::to_string(client_port.number),
+                            scheme + std::to_string(peer_port.number)};
     std::optional<etcd::Tls> tls;
     if (options.pki)
         tls = etcd::Tls{*options.pki / "ca.crt", *options.pki / "client.crt",
