@@ -108,7 +108,9 @@ class Agent {
           stop_(loop_, place, config_.desired_wait, *log_,
                 {poster(), [this](const Desired& desired) { feed_.desired_is(desired); },
                  [this](const std::string& reason) { leave(reason); }}),
-          control_plane_(loop_, config_.control_plane, {logger(), [this] { count_exits(); }}) {
+          control_plane_(loop_, config_.control_plane,
+                         {std::bind_front(logger(), log::Level::warning),
+                          std::bind_front(logger(), log::Level::info), [this] { count_exits(); }}) {
         if (config_.backup) backup_.emplace(loop_, tasks_, *config_.backup, logger());
     }
 

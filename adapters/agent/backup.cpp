@@ -72,7 +72,9 @@ Backup::Backup(Loop& loop, Tasks& tasks, BackupSpec spec, LogLine log_line)
     : tasks_(tasks),
       spec_(std::move(spec)),
       log_line_(std::move(log_line)),
-      program_(loop, spec_.program, SideProgram::Hooks{log_line_, [] {}}) {}
+      program_(loop, spec_.program,
+               {std::bind_front(log_line_, log::Level::warning),
+                std::bind_front(log_line_, log::Level::info)}) {}
 
 void Backup::run(bool wanted) {
     wanted_ = wanted;
@@ -177,9 +179,10 @@ void Backup::start() {
     exits_seen_ = program_.exits();
     exited_at_.reset();
     note_progress({});
-    program_.set_command(follow_arguments(spec_, *settings_),
-                         follow_environment(spec_, variables_));
-    program_.etcd_is(EtcdUse::usable);
+    program_.program().arguments = follow_arguments(spec_, *settings_);
+    program_.program().environment = follow_environment(spec_, variables_);
+    program_.forget_failures();
+    program_.allow_start(true);
 }
 
 void Backup::stop() {
@@ -198,7 +201,7 @@ void Backup::note_progress(BackupProgress progress) {
             exited_at_ = now;
         if (exited_at_ && now < *exited_at_ + backup_crash_window && progress.trouble.empty() &&
             program_.exits() > 0)
-            progress = with_trouble(progress, "the backup program: " + program_.report().last_exit);
+            progress = with_trouble(progress, "the backup program: " + program_.last_exit());
     }
     progress_ = std::move(progress);
     if (progress_.trouble.empty())

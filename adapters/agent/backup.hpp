@@ -10,11 +10,11 @@
 #include <string>
 #include <vector>
 
-#include "adapters/agent/side_program.hpp"
 #include "adapters/base/loop.hpp"
 #include "adapters/config/agent_config.hpp"
 #include "adapters/config/backup_settings.hpp"
 #include "adapters/log/log.hpp"
+#include "adapters/process/keeper.hpp"
 #include "adapters/status/backup_report.hpp"
 
 namespace quorate::agent {
@@ -56,7 +56,7 @@ class Backup {
     Tasks& tasks_;
     const BackupSpec spec_;
     const LogLine log_line_;
-    SideProgram program_;
+    process::Keeper program_;
     ProgramPhase phase_ = ProgramPhase::stopped;
     bool wanted_ = false;
     bool is_reading_ = false;

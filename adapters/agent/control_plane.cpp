@@ -7,8 +7,8 @@
 
 namespace quorate::agent {
 
-ControlPlane::ControlPlane(Loop& loop, const std::optional<SideProgramSpec>& spec,
-                           SideProgram::Hooks hooks) {
+ControlPlane::ControlPlane(Loop& loop, const std::optional<process::KeptProgram>& spec,
+                           process::Keeper::Hooks hooks) {
     if (!spec) return;
     program_.emplace(loop, *spec, std::move(hooks));
     passed_on_.emplace(loop, std::initializer_list<int>{SIGHUP, SIGUSR1, SIGUSR2});
@@ -16,7 +16,9 @@ ControlPlane::ControlPlane(Loop& loop, const std::optional<SideProgramSpec>& spe
 }
 
 std::optional<ControlPlaneReport> ControlPlane::report() const {
-    return program_ ? std::optional(program_->report()) : std::nullopt;
+    if (!program_) return std::nullopt;
+    return ControlPlaneReport{program_->running(), program_->pid(), program_->exits(),
+                              program_->last_exit()};
 }
 
 void ControlPlane::follow(const State& state, const MemberStatus& own) {
@@ -25,7 +27,7 @@ void ControlPlane::follow(const State& state, const MemberStatus& own) {
     if (state.facts.stop_requested) return program_->leave([] {});
     // Usable: etcd serves linearizable reads (S15), and the core is not about to stop it.
     const bool usable = is_ready(state, own) && state.process.phase == ProcessPhase::serving;
-    program_->etcd_is(usable ? EtcdUse::usable : EtcdUse::not_usable);
+    program_->allow_start(usable);
 }
 
 void ControlPlane::stop(std::function<void()> then) {

@@ -1,19 +1,21 @@
 // The control plane beside this replica's etcd, if one is configured. Without one, every call
 // succeeds at once. It runs while etcd is usable, stops before etcd does, and gets the signals that
-// the agent has no use for.
+// the agent has no use for. While etcd is down it keeps running, and reconnects by itself.
 #pragma once
 
 #include <functional>
 #include <optional>
 
-#include "adapters/agent/side_program.hpp"
+#include "adapters/process/keeper.hpp"
+#include "adapters/status/control_plane_report.hpp"
 #include "core/model/state.hpp"
 
 namespace quorate::agent {
 
 class ControlPlane {
   public:
-    ControlPlane(Loop& loop, const std::optional<SideProgramSpec>& spec, SideProgram::Hooks hooks);
+    ControlPlane(Loop& loop, const std::optional<process::KeptProgram>& spec,
+                 process::Keeper::Hooks hooks);
 
     std::optional<ControlPlaneReport> report() const;  // nullopt: none is configured
 
@@ -25,7 +27,7 @@ class ControlPlane {
     void kill() { program_.reset(); }
 
   private:
-    std::optional<SideProgram> program_;
+    std::optional<process::Keeper> program_;
     std::optional<Signals> passed_on_;
 };
 

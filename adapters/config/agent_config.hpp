@@ -14,21 +14,12 @@
 #include "adapters/config/owners_etcd.hpp"
 #include "adapters/config/paths.hpp"
 #include "adapters/config/settings.hpp"
+#include "adapters/process/keeper.hpp"
 #include "core/model/operation.hpp"
 #include "core/model/policy.hpp"
 #include "core/rules/backoff.hpp"
 
 namespace quorate::agent {
-
-struct SideProgramSpec {
-    std::string name = "control plane";  // in the log
-    std::filesystem::path program;
-    std::vector<std::string> arguments;
-    std::vector<std::string> environment;  // exactly these, NAME=value
-    std::filesystem::path log;             // of its output; empty: the agent's log
-    Span grace = seconds(20);              // from SIGTERM to SIGKILL
-    BackoffBounds backoff{milliseconds(200), seconds(30)};
-};
 
 struct BackupSpec {
     std::filesystem::path settings;     // BackupSettings; a missing file means "none"
@@ -37,7 +28,7 @@ struct BackupSpec {
     std::filesystem::path report;  // the program writes its state there, as JSON
     std::filesystem::path etcd;    // for drills; empty: the one in PATH
     // The arguments and variables that do not depend on the settings.
-    SideProgramSpec program;
+    process::KeptProgram program;
     // Brings the credentials and the signing key up to date; the program starts only after it has
     // succeeded. Called on a worker thread, about once a minute. Not set: they are always in place.
     std::function<Result<void>(const BackupSettings&)> fetch_secrets = {};
@@ -91,7 +82,7 @@ struct AgentConfig {
     std::uint64_t journal_bytes_max = 64ULL << 20;
     Span desired_wait = seconds(20);  // Choices::desired_wait
     GenerationSpec generation;
-    std::optional<SideProgramSpec> control_plane;
+    std::optional<process::KeptProgram> control_plane;
     std::optional<BackupSpec> backup;
     RestoreSpec restore;
     std::optional<CertificatesSpec> certificates;  // none: another program manages them

@@ -21,10 +21,9 @@ constexpr Span span_max = hours(24 * 365);
 constexpr Bytes journal_least{std::uint64_t{1} << 20};  // a snapshot and a tail must fit
 
 using Arguments = std::vector<std::string>;
-using Field =
-    std::variant<Span Policy::*, bool Policy::*, Bytes Policy::*, Span Choices::*,
-                 std::uint32_t Choices::*, Bytes Choices::*, Arguments Choices::*,
-                 std::string Choices::*, PeersOver Choices::*, std::optional<Bytes> Choices::*>;
+using Field = std::variant<Span Policy::*, bool Policy::*, Bytes Policy::*, Span Choices::*,
+                           std::uint32_t Choices::*, Bytes Choices::*, Arguments Choices::*,
+                           std::string Choices::*, std::optional<Bytes> Choices::*>;
 
 struct Key {
     const char* name;
@@ -62,7 +61,6 @@ constexpr Key keys[] = {
     {"defragment_after",     &Policy::defragment_after,     none, "how long much of a member's database file must be unused before the member restarts to defragment it; 0s never does"},
     {"slowest_rate",         &Policy::slowest_rate,         none, "the least that a member is expected to send, copy or read of its database in a second; timeouts grow with the database at this rate"},
     {"peers_wait",           &Policy::peers_wait,           none, "how long an agent waits, before starting etcd, for other agents to report what they know about its volume; 0s skips the check"},
-    {"peers_over",           &Choices::peers_over,          none, "how agents reach each other: unix (sockets in the cluster directory) or tcp (a dedicated port)"},
     {"grace_period",         &Choices::grace_period,        none, "time between SIGTERM and SIGKILL for an agent"},
     {"agent_backoff_min",    &Choices::agent_backoff_min,   tick, "initial delay before restarting an agent"},
     {"agent_backoff_max",    &Choices::agent_backoff_max,   tick, "maximum delay before restarting an agent"},
@@ -84,8 +82,6 @@ tl::unexpected<Failure> bad_value(std::string_view key, const std::string& value
                                   const std::string& wanted) {
     return refused(std::string(key) + ": \"" + value + "\" is not " + wanted, std::string(key));
 }
-
-std::string text_of(PeersOver over) { return over == PeersOver::tcp ? "tcp" : "unix"; }
 
 Result<void> put(Span& field, const Key& key, const std::string& value) {
     const auto span = parse_span(value);
@@ -169,15 +165,6 @@ Result<void> put(std::string& field, const Key&, const std::string& value) {
     return {};
 }
 
-Result<void> put(PeersOver& field, const Key& key, const std::string& value) {
-    for (const PeersOver known : {PeersOver::unix_sockets, PeersOver::tcp})
-        if (value == text_of(known)) {
-            field = known;
-            return {};
-        }
-    return bad_value(key.name, value, "unix or tcp");
-}
-
 std::string text_of(bool on) { return on ? "on" : "off"; }
 std::string text_of(Span span) { return to_text(span); }
 std::string text_of(std::uint32_t number) { return std::to_string(number); }
@@ -206,7 +193,6 @@ auto with_field(Choosable& choices, const Key& key, const Use& use) {
         auto operator()(Arguments Choices::*field) const { return use(choices.*field); }
         auto operator()(std::string Choices::*field) const { return use(choices.*field); }
         auto operator()(std::optional<Bytes> Choices::*field) const { return use(choices.*field); }
-        auto operator()(PeersOver Choices::*field) const { return use(choices.*field); }
     };
     return std::visit(Visitor{choices, use}, key.field);
 }
@@ -241,6 +227,8 @@ Result<void> set(Choices& choices, std::string_view name, const std::string& val
         if (name == key.name)
             return with_field(choices, key,
                               [&](auto& field) -> Result<void> { return put(field, key, value); });
+    if (name == "peers_over")
+        return refused("peers_over is gone, since agents always use TCP; remove it", "peers_over");
     std::vector<std::string> known;
     for (const Key& key : keys)
         known.emplace_back(key.name);

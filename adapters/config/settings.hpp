@@ -20,11 +20,8 @@
 
 namespace quorate::agent {
 
-enum class PeersOver { unix_sockets, tcp };
-
 struct Choices {
     Policy policy;
-    PeersOver peers_over = PeersOver::unix_sockets;
     Span grace_period = seconds(60);  // an agent that was asked to end is killed after it
     Span desired_wait = seconds(20);  // well below it, and below a pod's grace period
     Span control_plane_grace = seconds(20);

@@ -4,16 +4,13 @@
 
 #include "adapters/base/files.hpp"
 #include "adapters/json/reader.hpp"
-#include "adapters/machine/file_lock.hpp"
 #include "core/base/limits.hpp"
 
 namespace quorate::machine {
 namespace {
 
-// A person wrote the file. `quorate scale` would have to guess the other field.
 auto wrong(const std::string& what, const std::filesystem::path& path) {
-    return refused(
-        what + R"(; specify the desired state, such as {"policy":"parallel","replicas":3})", path);
+    return refused(what + "; restart this server, which writes the file again", path);
 }
 
 }  // namespace
@@ -32,7 +29,6 @@ Result<std::optional<Desired>> read_desired(const std::filesystem::path& path) {
         return wrong("field policy is neither \"ordered\" nor \"parallel\"", path);
     Desired desired{replicas.get<std::uint32_t>(),
                     policy == "ordered" ? PodManagement::ordered : PodManagement::parallel};
-    // Only a server writes this field.
     const auto vacant = json.value("vacant", nlohmann::json(0U));
     if (!vacant.is_number_unsigned() || vacant.get<std::uint64_t>() >> desired.replicas != 0)
         return wrong("field vacant names no replicas", path);
@@ -45,7 +41,6 @@ Result<void> write_desired(const std::filesystem::path& path, const Desired& des
         {"replicas", desired.replicas},
         {"policy", desired.policy == PodManagement::ordered ? "ordered" : "parallel"}};
     if (desired.vacant != 0) json.emplace("vacant", desired.vacant);
-    auto lock = QUORATE_TRY(FileLock::wait(path.string() + ".lock"));
     return replace_file(path, json.dump() + "\n");
 }
 

@@ -1,4 +1,4 @@
-// The desired replicas of a cluster on one machine. In Kubernetes, the StatefulSet's spec has them.
+// A server's copy of the desired replicas. In Kubernetes, the StatefulSet's spec has them.
 #pragma once
 
 #include <filesystem>

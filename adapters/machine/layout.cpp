@@ -6,8 +6,8 @@ bool Layout::sockets_fit() const {
     return running(Ordinal{0}, "agent", ".sock").string().size() <= socket_path_max;
 }
 
-std::filesystem::path Layout::socket(Ordinal ordinal, const char* program) const {
-    const std::filesystem::path inside = running(ordinal, program, ".sock");
+std::filesystem::path Layout::socket(Ordinal ordinal) const {
+    const std::filesystem::path inside = running(ordinal, "agent", ".sock");
     if (sockets_fit()) return inside;
     std::error_code none;
     const std::filesystem::path outside = std::filesystem::read_symlink(sockets(), none);

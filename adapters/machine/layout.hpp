@@ -1,5 +1,7 @@
-// All paths under a directory D of `quorate up` or of `quorate server`. The agent, its supervisor
-// and every command use this class.
+// All paths in the directory of a server. The server, its agent and every command use this class.
+// In a pod, the directory /run/quorate has the few of them that a running agent needs.
+//
+// `quorate up` runs servers too. Its directory D has theirs, D/server-K, and a few files beside.
 #pragma once
 
 #include <cstddef>
@@ -17,30 +19,43 @@ inline constexpr std::size_t socket_path_max = 107;
 
 class Layout {
   public:
-    explicit Layout(std::filesystem::path root) : root_(std::move(root)) {}
+    explicit Layout(std::filesystem::path root) : root_(root), home_(std::move(root)) {}
+    // The server of this replica in a directory of `quorate up`.
+    Layout(std::filesystem::path home, Ordinal replica)
+        : root_(home / ("server-" + std::to_string(replica.value))), home_(std::move(home)) {}
 
     const std::filesystem::path& root() const { return root_; }
+    // What a person names with --dir: the directory of `up`, or else root().
+    const std::filesystem::path& home() const { return home_; }
+    bool is_of_up() const { return home_ != root_; }
+    // Where the files of this replica are, if they are on this machine.
+    Layout of_replica(Ordinal replica) const { return is_of_up() ? Layout(home_, replica) : *this; }
 
-    // Files that all agents share.
-    std::filesystem::path config() const { return root_ / "quorate.yaml"; }  // the user's
+    std::filesystem::path config() const { return home_ / "quorate.yaml"; }  // the user's
+    std::filesystem::path client_env() const { return home_ / "client.env"; }
+    // Only for `up`.
+    std::filesystem::path up_lock() const { return home_ / "up.lock"; }  // held while it runs
+    std::filesystem::path up_log() const { return home_ / "up.log"; }
+    std::filesystem::path replica_count() const { return home_ / "replicas"; }  // the wanted one
+    std::filesystem::path server_log() const { return root_.string() + ".log"; }
+    std::filesystem::path server_pid() const { return cluster() / "server.pid"; }
+    // While it exists, the server takes part in the agreement, but runs no agent and no etcd.
+    std::filesystem::path paused() const { return root_ / "paused"; }
+
     std::filesystem::path cluster() const { return root_ / "cluster"; }
-    std::filesystem::path setup() const { return cluster() / "setup.json"; }  // of this `up`
-    std::filesystem::path pod() const { return cluster() / "pod"; }  // in a pod instead: its name
-    std::filesystem::path desired() const { return cluster() / "desired.json"; }  // the StatefulSet
-    std::filesystem::path record() const { return cluster() / "record.json"; }
-    std::filesystem::path lease() const { return cluster() / "lease.json"; }
-    std::filesystem::path pki() const { return root_ / "pki"; }
-    std::filesystem::path client_env() const { return root_ / "client.env"; }
-    std::filesystem::path up_lock() const { return cluster() / "up.lock"; }  // held by a running up
-    std::filesystem::path up_log() const { return root_ / "up.log"; }
-    // Changes that wait for the store of the backup. All agents share them, since the next leader's
-    // goes on with them.
-    std::filesystem::path spool() const { return root_ / "spool"; }
-
-    // Only in the directory of a server, which has one replica. There the files above are copies of
-    // what the servers have agreed on (adapters/places/server/shared_files.hpp).
+    // Held by the server, or by the agent of a pod.
+    std::filesystem::path run_lock() const { return cluster() / "up.lock"; }
+    std::filesystem::path pod() const { return cluster() / "pod"; }  // only in a pod: its name
     std::filesystem::path server() const { return cluster() / "server.json"; }
     std::filesystem::path acceptor() const { return cluster() / "acceptor"; }
+    std::filesystem::path pki() const { return root_ / "pki"; }
+    // Changes that wait for the store of the backup.
+    std::filesystem::path spool() const { return root_ / "spool"; }
+
+    // Copies of what the servers have agreed on (adapters/places/server/shared_files.hpp).
+    std::filesystem::path setup() const { return cluster() / "setup.json"; }
+    std::filesystem::path desired() const { return cluster() / "desired.json"; }
+    std::filesystem::path record() const { return cluster() / "record.json"; }
     std::filesystem::path name() const { return cluster() / "name"; }    // of the cluster
     std::filesystem::path token() const { return cluster() / "token"; }  // the long-lived one
     std::filesystem::path tls_names() const { return cluster() / "tls-names"; }
@@ -52,7 +67,7 @@ class Layout {
         return socket(Ordinal{0}).parent_path() / "server.sock";
     }
 
-    // The volume of one replica. It stays when the replica is removed, as volume claims do.
+    // The volume of the server's replica.
     std::filesystem::path replica(Ordinal ordinal) const {
         return root_ / ("replica-" + std::to_string(ordinal.value));
     }
@@ -74,39 +89,23 @@ class Layout {
     }
     // Unix socket of the agent's API. It lies outside of D when the path of D is too long for one
     // (sockets.hpp).
-    std::filesystem::path socket(Ordinal ordinal) const { return socket(ordinal, "agent"); }
-    // The same, for reports from the other agents.
-    std::filesystem::path peer_socket(Ordinal ordinal) const { return socket(ordinal, "peer"); }
+    std::filesystem::path socket(Ordinal ordinal) const;
 
     bool sockets_fit() const;                                                // into D
     std::filesystem::path sockets() const { return cluster() / "sockets"; }  // link to another dir
 
   private:
-    std::filesystem::path socket(Ordinal ordinal, const char* program) const;
     std::filesystem::path running(Ordinal ordinal, const char* program, const char* kind) const {
         return cluster() / (program + ("-" + std::to_string(ordinal.value)) + kind);
     }
 
     std::filesystem::path root_;
+    std::filesystem::path home_;
 };
 
 // Reads and writes shared files in the directory that it is given. It may be called more than once.
 using FileChange = std::function<Result<void>(const Layout&)>;
 // Makes such a change for all agents of a cluster.
 using ChangeSharedFiles = std::function<Result<void>(const FileChange&)>;
-
-// Ports of one replica: four in a row, and ten from one replica to the next, from the base.
-inline constexpr int ports_each = 4;
-struct Ports {
-    std::uint16_t client;
-    std::uint16_t peer;
-    std::uint16_t metrics;  // of the agent
-    std::uint16_t agent;    // for the other agents, when they do not use sockets
-};
-constexpr Ports ports_of(std::uint16_t base, Ordinal ordinal) {
-    const auto first = static_cast<std::uint16_t>(base + 10 * ordinal.value);
-    return {first, static_cast<std::uint16_t>(first + 1), static_cast<std::uint16_t>(first + 2),
-            static_cast<std::uint16_t>(first + ports_each - 1)};
-}
 
 }  // namespace quorate::machine

@@ -56,7 +56,7 @@ Result<void> check_socket_directory(const Layout& layout) {
     if (!dir || layout.sockets_fit()) return {};
     if (const std::string why = why_not_private(*dir); !why.empty())
         return refused(why + "; its sockets could belong to another user: remove " +
-                           layout.sockets().string() + " and run quorate up again",
+                           layout.sockets().string() + " and start the server again",
                        *dir);
     return {};
 }

@@ -1,5 +1,5 @@
-// The place for unix sockets when the path of a directory D is too long for them. `up` creates a
-// directory in $XDG_RUNTIME_DIR if only this user can change that, else in /tmp. The link
+// The place for unix sockets when the path of a directory D is too long for them. A server
+// creates a directory in $XDG_RUNTIME_DIR if only this user can change that, else in /tmp. The link
 // D/cluster/sockets leads there, so that every process finds the same one, whatever its
 // environment.
 #pragma once
@@ -9,7 +9,7 @@
 
 namespace quorate::machine {
 
-// For `up`. Does nothing when sockets fit into D, and keeps an existing directory.
+// Does nothing when sockets fit into D, and keeps an existing directory.
 Result<void> ensure_socket_directory(const Layout& layout);
 
 // Refused when another user could put a socket there: the directory belongs to another

@@ -95,7 +95,6 @@ class MigrationFiles {
     std::filesystem::path request() const { return folder_ / "migration-request.json"; }
     std::filesystem::path claim() const { return folder_ / "migration-claim.json"; }
     std::filesystem::path lock() const { return folder_ / "migration.lock"; }
-    std::filesystem::path log() const { return folder_ / "migration.stderr"; }
 
     // nullopt: there is none.
     Result<std::optional<MigrationState>> read_state() const;

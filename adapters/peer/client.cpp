@@ -15,16 +15,12 @@ namespace {
 constexpr int attempts_max = 2;
 
 http::Request request_to(const Address& address, std::string_view path) {
-    const auto* socket = std::get_if<UnixSocket>(&address);
-    const std::string host = socket != nullptr ? "localhost" : to_text(address);
-    http::Request request{"https://" + host + std::string(path)};
+    http::Request request{"https://" + to_text(address) + std::string(path)};
     request.method = "POST";
-    if (socket != nullptr) request.socket = socket->path;
     return request;
 }
 
-// Only the certificate proves which agent answers. A socket path or a DNS name may lead elsewhere
-// by now.
+// Only the certificate proves which agent answers. A DNS name may lead elsewhere by now.
 std::optional<std::string> not_the_peer(const Shown& shown, Ordinal peer) {
     if (shown.distrust) return in_words(*shown.distrust, shown.names);
     if (agent_named(shown.names) == peer) return std::nullopt;

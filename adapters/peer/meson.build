@@ -11,7 +11,7 @@ peer_wire = static_library('peer_wire', peer_generated,
   dependencies: [light, protobuf])
 
 adapters_peer = static_library('adapters_peer',
-  'address.cpp', 'client.cpp', 'signed_report.cpp', 'server.cpp', 'trust.cpp', 'wire.cpp',
+  'client.cpp', 'signed_report.cpp', 'server.cpp', 'trust.cpp', 'wire.cpp',
   peer_generated[1],
   include_directories: root,
   cpp_args: ['-isystem', meson.project_build_root()],

@@ -1,8 +1,6 @@
 #include "adapters/peer/server.hpp"
 
 #include <signal.h>
-#include <sys/un.h>
-#include <unistd.h>
 
 #include <system_error>
 #include <thread>
@@ -20,16 +18,6 @@ namespace {
 // The longest life of a connection. So an agent is accepted for no longer than this after its
 // certificate has expired.
 constexpr Span connection_age_max = minutes(10);
-
-Result<void> make_room(const std::filesystem::path& socket) {
-    if (socket.string().size() >= sizeof(sockaddr_un{}.sun_path))
-        return refused("the path is too long for a unix socket", socket);
-    std::error_code error;
-    std::filesystem::create_directories(socket.parent_path(), error);
-    if (!error) std::filesystem::remove(socket, error);
-    if (error) return unavailable("cannot prepare the socket path: " + error.message(), socket);
-    return {};
-}
 
 }  // namespace
 
@@ -87,8 +75,6 @@ struct Server::Running {
 
     Result<void> listen() {
         QUORATE_TRY(tls());
-        const auto* socket = std::get_if<UnixSocket>(&address);
-        if (socket != nullptr) QUORATE_TRY(make_room(socket->path));
         auto started =
             http::Server::start(loop, to_text(address),
                                 {.answer = [this](const http::Call& call) { return answer(call); },
@@ -101,7 +87,7 @@ struct Server::Running {
                                    "; stop the program that uses this address",
                                to_text(address));
         http = std::move(*started);
-        if (auto* port = std::get_if<TcpPort>(&address)) port->number = http->port();
+        address.port = http->port();
         thread = std::thread([this] { run(); });
         return {};
     }
@@ -139,8 +125,6 @@ Result<std::unique_ptr<Server>> Server::start(const Address& address, const File
 Server::~Server() {
     running_->loop.stop();
     running_->thread.join();
-    if (const auto* socket = std::get_if<UnixSocket>(&running_->address))
-        ::unlink(socket->path.c_str());
 }
 
 const Address& Server::address() const { return running_->address; }

@@ -58,7 +58,7 @@ const char* meaning_of(Doubt doubt) {
                    "certificates from the same CA; if they already have them, another program is "
                    "connecting";
         case Doubt::expired:
-            return "the certificate is expired or not yet valid; renew it (quorate up does so "
+            return "the certificate is expired or not yet valid; renew it (Quorate does so "
                    "at startup), or correct the clock";
         case Doubt::stranger:
             return "the certificate belongs to this cluster, but not to an agent; an agent needs "

@@ -31,7 +31,9 @@ bool is_possible(const PeerReport& report) {
 Result<std::string> read_pem(const std::filesystem::path& path) {
     auto text = QUORATE_TRY(read_file(path));
     if (!text || text->empty())
-        return refused("this agent TLS file is missing or empty; quorate up creates it", path);
+        return refused(
+            "this agent TLS file is missing or empty; restart Quorate there, which creates it",
+            path);
     return std::move(*text);
 }
 

@@ -1,18 +1,15 @@
-// The place in which an agent runs: all that differs for it between one machine and a pod, from its
+// The place in which an agent runs: all that differs for it between a server and a pod, from its
 // configuration to the meaning of SIGTERM. The agent never asks which one it is. Both pass the same
 // tests (tests/contract/store).
 //
-//                   machine/machine_place.hpp   pod/pod_place.hpp
+//                   server/server_place.hpp     pod/pod_place.hpp
 //     settings      cluster/setup.json          the chart's ConfigMap
-//     paths         the cluster's directory     the volume, and the pod's /run
-//     network       ports on 127.0.0.1          names of the headless Service
-//     CA            the directory pki           a Secret
-//     store         files                       StatefulSet, ConfigMap, Lease
+//     paths         the server's directory      the volume, and the pod's /run
+//     network       names of a hosts file       names of the headless Service
+//     CA            the agreement of servers    a Secret
+//     store         the agreement of servers    StatefulSet, ConfigMap, Lease
 //     a stop        begins at once              waits until the quorum can spare the member
 //     people read   only the log                also Events and the pod's conditions
-//
-// A server (server/server_place.hpp) is as a machine with one replica, except that its store is the
-// agreement of all servers, and its network has the names of a hosts file.
 #pragma once
 
 #include <memory>

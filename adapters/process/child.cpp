@@ -70,6 +70,7 @@ struct Launch {
     int gate;     // gets a byte when the child is recorded; closed without one if the parent ends
     int parents_gate;
     pid_t ends_with;  // the parent; 0: the child outlives it
+    int signal_when_orphaned;
     rlimit open_files;
 };
 
@@ -81,7 +82,8 @@ struct Launch {
 // In the child, between fork and exec: only async-signal-safe calls, no allocation.
 [[noreturn]] void become(const Launch& launch) {
     if (launch.ends_with != 0) {
-        if (::prctl(PR_SET_PDEATHSIG, SIGKILL) != 0) report_and_exit(launch.failure, errno);
+        if (::prctl(PR_SET_PDEATHSIG, launch.signal_when_orphaned) != 0)
+            report_and_exit(launch.failure, errno);
         if (::getppid() != launch.ends_with) ::_exit(127);  // it ended before the line above
     }
     ::setsid();
@@ -173,10 +175,11 @@ Result<Started> start(Spec& spec, const std::optional<OutputSpool>& spool) {
     names.insert(names.end(), spec.arguments.begin(), spec.arguments.end());
     const std::vector<char*> arguments = pointers(names);
     const std::vector<char*> environment = pointers(spec.environment);
-    const pid_t pid = fork_quietly(
-        Launch{spec.program.c_str(), arguments.data(), environment.data(), input.get(),
-               output->write.get(), failure->write.get(), gate.read.get(), gate.write.get(),
-               spec.outlives_agent ? 0 : ::getpid(), first_limit_of_open_files()});
+    const pid_t pid =
+        fork_quietly(Launch{spec.program.c_str(), arguments.data(), environment.data(), input.get(),
+                            output->write.get(), failure->write.get(), gate.read.get(),
+                            gate.write.get(), spec.outlives_agent ? 0 : ::getpid(),
+                            spec.signal_when_orphaned, first_limit_of_open_files()});
     if (pid < 0) return cannot("fork", errno, spec.program.string());
     output->write.reset();
     failure->write.reset();

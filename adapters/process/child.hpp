@@ -18,6 +18,7 @@
 
 #include <sys/types.h>
 
+#include <csignal>
 #include <filesystem>
 #include <functional>
 #include <memory>
@@ -46,6 +47,7 @@ struct Spec {
     Output output = Output::kept;  // inherited: there is no log and nothing to classify by
     // It keeps running when the agent ends or the Child is destroyed. Needs a `pid_file`.
     bool outlives_agent = false;
+    int signal_when_orphaned = SIGKILL;  // otherwise it gets this when its parent ends
 };
 
 using OnExit = std::function<void(const ChildExit&)>;

@@ -80,11 +80,11 @@ Result<ServingMember> member_of_files(const fs::path& data, const std::string& e
             data);
     if (!member) return member;
     backup::Origin& origin = member->origin;
-    const machine::Layout home = machine::home_at(machine::home_at(data).root().parent_path());
+    const machine::Layout home = machine::layout_at(machine::normal_path(data).parent_path());
     origin.etcd_cluster = log.cluster;
     origin.lineage = Lineage{timeline_text(origin.etcd_cluster)};
     origin.member = data.filename();
-    origin.name = cluster_name(machine::home_at(data));
+    origin.name = cluster_name(machine::Layout(machine::normal_path(data)));
     if (const auto report = disk::examine({data}); report && report->identity) {
         origin.lineage = report->identity->lineage;
         origin.epoch = report->identity->epoch;

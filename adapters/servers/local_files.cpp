@@ -18,7 +18,8 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(NamedClient, name, uses_gateway, directory)
 namespace quorate::servers {
 
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(ServerOptions, name, bind, advertise, tls_names,
-                                                etcd, doors, config_dir, port_base, is_adopted)
+                                                etcd, doors, config_dir, port_base, is_adopted,
+                                                is_on_loopback)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Membership, options, token, mount, clients)
 
 namespace {

@@ -27,7 +27,8 @@ struct ServerOptions {
     std::vector<std::string> doors;  // https://HOST:PORT of other servers
     std::string config_dir;          // empty: it has none
     std::uint16_t port_base = 0;
-    bool is_adopted = false;  // etcd has the names and ports of its owner
+    bool is_adopted = false;      // etcd has the names and ports of its owner
+    bool is_on_loopback = false;  // of `quorate up`: members are named by loopback_address()
     bool operator==(const ServerOptions&) const = default;
 };
 

@@ -51,8 +51,12 @@ std::string host_name_of(Ordinal replica) {
     return "server-" + std::to_string(replica.value) + ".quorate";
 }
 
-std::string url_of(const std::string& host, std::uint16_t port) {
-    return "https://" + with_port(host, port);
+std::string loopback_address(Ordinal replica) {
+    return "127.0.0." + std::to_string(replica.value + 1);
+}
+
+std::string url_of(const std::string& host, std::uint16_t port, bool tls) {
+    return (tls ? "https://" : "http://") + with_port(host, port);
 }
 
 Result<DoorUrl> parse_door(const std::string& text, std::uint16_t default_port) {

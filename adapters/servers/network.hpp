@@ -41,7 +41,11 @@ struct Ports {
 // The name under which etcd's member list has this replica for ever (hosts_file.hpp).
 std::string host_name_of(Ordinal replica);
 
-std::string url_of(const std::string& host, std::uint16_t port);  // with https://
+// The address of this replica's server under `quorate up`: 127.0.0.1 for replica 0, and so on.
+std::string loopback_address(Ordinal replica);
+
+// With https://. Only etcd may be without TLS.
+std::string url_of(const std::string& host, std::uint16_t port, bool tls = true);
 
 // A way into a cluster, as a person names it.
 struct DoorUrl {

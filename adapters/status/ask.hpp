@@ -14,10 +14,6 @@ inline constexpr Span ask_deadline = seconds(2);
 // no delay.
 std::vector<AgentStatus> ask_status(const machine::Layout& layout, Span deadline = ask_deadline);
 
-// Under the policy `ordered`: whether the next replica may be started, since this one is ready or
-// only waits for its peers. `status`: the answer of its agent.
-bool next_may_start(const std::string& status);
-
 // Replicas that have a socket.
 std::vector<Ordinal> reachable(const machine::Layout& layout);
 

@@ -25,7 +25,7 @@ std::string pod_of(const AgentConfig& config) {
     return config.network.members.at(config.self.value).name;
 }
 
-// On one machine, `up` starts an agent again that has ended.
+// A server starts its agent again when that has ended.
 ShellWords restart_command(const AgentConfig& config) {
     if (!in_a_pod(config)) return {"kill", std::to_string(::getpid())};
     return {"kubectl", "delete", "pod", pod_of(config), "--namespace", namespace_of(config)};

@@ -70,9 +70,10 @@ ShellWords replica_flag(const StepAction& action) {
 
 Prompt prompt_on_machine(const std::filesystem::path& dir) {
     if (dir.empty()) return {};
-    return {.flags = {"--dir", as_word(dir)},
-            .client_env = as_word(machine::Layout(dir).client_env()),
-            .is_on_server = is_server(machine::Layout(dir))};
+    const machine::Layout layout = machine::layout_at(dir);
+    return {.flags = {"--dir", as_word(layout.home())},
+            .client_env = as_word(layout.client_env()),
+            .is_on_server = has_server(layout) && !layout.is_of_up()};
 }
 
 Prompt prompt_of_kubectl(const std::string& statefulset, const std::string& flags) {

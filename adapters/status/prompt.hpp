@@ -18,7 +18,7 @@ struct Prompt {
     std::string statefulset = {};  // empty: beside the agents, not through kubectl
     ShellWords flags = {};         // that select the cluster: --dir, or those of kubectl
     std::string client_env = {};   // the file that sets up etcdctl on a machine, quoted
-    bool is_on_server = false;
+    bool is_on_server = false;     // one that `quorate up` does not run
 };
 
 Prompt prompt_on_machine(const std::filesystem::path& dir);

@@ -39,7 +39,7 @@ struct RunningBackup : testing::Test {
         fs::remove(dir / "report.json");
         std::vector<std::string> words{
             "/usr/bin/env", variable,     quorate_binary(),         "backup",   "follow",
-            place,          "--dir",      cluster->layout().root(), "--report", dir / "report.json",
+            place,          "--dir",      cluster->layout().home(), "--report", dir / "report.json",
             "--spool",      dir / "spool"};
         words.insert(words.end(), more.begin(), more.end());
         program.emplace(words, dir / "follow.log");

@@ -132,8 +132,7 @@ TEST_F(BackupOfCluster, ARestoreWithoutABackupSaysSoAndPrintsTheCommand) {
     cluster.put("key", "value");
     ASSERT_EQ(cluster.command({"snapshot", "create", store}).status, 0);
     cluster.stop_all();
-    for (const auto& lost : {cluster.volume(0), cluster.layout().pki(), cluster.layout().cluster()})
-        std::filesystem::remove_all(lost);
+    std::filesystem::remove_all(cluster.layout().root());
     cluster.start({"--from", store});
     cluster.await_steady(1);
     const std::string said = cluster.said();
@@ -177,7 +176,7 @@ TEST_F(LongBackupOfCluster, AStoreThatFailsIsAProblemAndAMetricUntilItWorksAgain
     ASSERT_EQ(status["problems"].size(), 1U) << status;
     EXPECT_EQ(status["problems"][0]["topic"], "backup");
     EXPECT_TRUE(has(status["problems"][0]["next_step"], "backup.log")) << status;
-    const auto page = http::get({"127.0.0.1", cluster.ports(0).metrics, "/metrics"}, seconds(30));
+    const auto page = http::get({"127.0.0.1", cluster.ports().pages, "/metrics"}, seconds(30));
     EXPECT_TRUE(has(page.value(), "quorate_backup_problem{replica=\"0\"} 1")) << *page;
     EXPECT_TRUE(has(page.value(), "quorate_backup_stored_timestamp_seconds 1")) << *page;
     std::filesystem::rename(dir / "away", store);

@@ -110,7 +110,7 @@ TEST_F(LongBackup, KeepsEveryWriteThatIsOlderThanFiveSeconds) {
         const std::size_t before = snapshots();
         // It ends with the machine.
         const test::Process follower(
-            {quorate_binary(), "backup", "follow", store, "--dir", cluster.layout().root()},
+            {quorate_binary(), "backup", "follow", store, "--dir", cluster.layout().home()},
             dir / "follow.log");
         cluster.await("a snapshot to follow", [&] { return snapshots() > before; });
         Client client(cluster.client(0), "/registry/pods/" + std::to_string(round) + "/");
@@ -143,7 +143,7 @@ TEST_F(LongBackup, MissesNoChangeWhereverItsWritersAreKilled) {
     fs::create_directory(store);
     const auto follow = [&] {
         return test::Process(
-            {quorate_binary(), "backup", "follow", store, "--dir", cluster.layout().root()},
+            {quorate_binary(), "backup", "follow", store, "--dir", cluster.layout().home()},
             dir / "follow.log");
     };
     Client client(cluster.client(0), "/registry/pods/");
@@ -181,7 +181,7 @@ TEST_F(LongBackup, ListsOnlyWholeSnapshotsWhereverACreationIsKilled) {
     std::uniform_real_distribution<> part(0, 1.2);
     for (int round = 0; round < 140; ++round) {
         Process killed(
-            {quorate_binary(), "snapshot", "create", store, "--dir", cluster.layout().root()},
+            {quorate_binary(), "snapshot", "create", store, "--dir", cluster.layout().home()},
             dir / "create.log");
         std::this_thread::sleep_for(whole * part(random));  // any moment: no event announces it
         killed.kill();
@@ -208,7 +208,7 @@ TEST(BackupOfAgents, GoesOnWithTheNextLeaderAndBringsEverythingBack) {
     const std::string store = "file://" + (dir / "store").string();
     fs::create_directory(dir / "store");
     Cluster cluster(
-        {.replicas = 3, .policy = "parallel", .set = {"backup_store=" + store, "backup_drill=7d"}});
+        {.replicas = 3, .set = {"backup_store=" + store, "backup_drill=7d"}});
     const auto backup = [&] {
         const nlohmann::json status = cluster.status();
         return status.is_object() && status["backup"].is_object() ? status["backup"]
@@ -270,7 +270,7 @@ TEST(BackupOfAgents, LacksNoChangeWhenTheLeaderChangesWhileTheStoreIsAway) {
     const fs::path store = dir / "store";
     fs::create_directory(store);
     Cluster cluster(
-        {.replicas = 3, .policy = "parallel", .set = {"backup_store=" + store.string()}});
+        {.replicas = 3, .set = {"backup_store=" + store.string()}});
     const auto await_read = [&](Revision revision) {
         cluster.await("the backup to read revision " + std::to_string(revision.value), [&] {
             const auto position = backup::Spool(cluster.layout().spool()).noted();
@@ -314,7 +314,7 @@ TEST(BackupOfAgents, ChangesInTheSpoolAreRestoredAfterAllVolumesAreLost) {
     const fs::path store = dir / "store";
     fs::create_directory(store);
     Cluster cluster(
-        {.replicas = 1, .policy = "parallel", .set = {"backup_store=" + store.string()}});
+        {.replicas = 1, .set = {"backup_store=" + store.string()}});
     const auto put_and_await_backup = [&](const std::string& key) {
         const auto revision =
             std::get<Revision>(cluster.serving_client()->put(key, "value", seconds(30)));
@@ -340,7 +340,7 @@ TEST(BackupOfAgents, ChangesInTheSpoolAreRestoredAfterAllVolumesAreLost) {
 
 struct SharedStore : testing::Test {
     SharedStore() { fs::create_directory(store); }
-    static Cluster::Options one() { return {.replicas = 1, .policy = "parallel", .set = {}}; }
+    static Cluster::Options one() { return {.replicas = 1, .set = {}}; }
     static void put(Cluster& cluster, const std::string& key) { cluster.put(key, "value"); }
     // Without the files that are still being written.
     std::vector<std::string> names() const {
@@ -375,7 +375,7 @@ TEST_F(SharedStore, KeepsTheSnapshotsOfEachCluster) {
 TEST_F(SharedStore, GivesWhatComesBeforeADamagedChangeOnlyWithConsent) {
     Cluster cluster(one());
     const test::Process follower(
-        {quorate_binary(), "backup", "follow", store, "--dir", cluster.layout().root()},
+        {quorate_binary(), "backup", "follow", store, "--dir", cluster.layout().home()},
         dir / "follow.log");
     const auto await_files = [&](std::size_t count) {
         cluster.await("a file for each change", [&] { return names().size() == count; });
@@ -401,7 +401,7 @@ TEST_F(SharedStore, GetsANewSnapshotWhenTheScheduleSaysAndNotWithEachRestart) {
     Cluster cluster(one());
     const auto follow = [&](const char* schedule) {
         return test::Process({quorate_binary(), "backup", "follow", store, "--dir",
-                              cluster.layout().root(), "--schedule", schedule},
+                              cluster.layout().home(), "--schedule", schedule},
                              dir / "follow.log");
     };
     const auto snapshots = [&] {
@@ -426,7 +426,7 @@ TEST_F(SharedStore, GetsANewSnapshotWhenTheScheduleSaysAndNotWithEachRestart) {
 TEST_F(SharedStore, IsRestoredInDrillsAndGetsANewSnapshotWhenOneFails) {
     Cluster cluster(one());
     const test::Process follower(
-        {quorate_binary(), "backup", "follow", store, "--dir", cluster.layout().root(), "--drill",
+        {quorate_binary(), "backup", "follow", store, "--dir", cluster.layout().home(), "--drill",
          "1s", "--etcd", etcd_release()->etcd},
         dir / "follow.log");
     const auto list = [&] {
@@ -452,7 +452,7 @@ TEST_F(SharedStore, IsRestoredInDrillsAndGetsANewSnapshotWhenOneFails) {
 
 TEST_F(SharedStore, ThatIsAwayStopsNoClusterAndIsNotForgotten) {
     Cluster cluster(
-        {.replicas = 1, .policy = "parallel", .set = {"backup_store=" + store.string()}});
+        {.replicas = 1, .set = {"backup_store=" + store.string()}});
     cluster.stop_all();
     fs::rename(store, dir / "elsewhere");
     cluster.start();

@@ -41,12 +41,12 @@ struct NamedClients : testing::Test {
         return with(text_of(cluster.layout().client_env()), script);
     }
     fs::path files_of(const std::string& client) const {
-        return cluster.layout().root() / "clients" / client;
+        return cluster.layout().home() / "clients" / client;
     }
 
     const TempDir dir;
     const fs::path password_file = dir / "password";
-    Cluster cluster{{.replicas = 1, .policy = "parallel", .set = {}}};
+    Cluster cluster{{.replicas = 1, .set = {}}};
 };
 
 TEST_F(NamedClients, HaveOnlyTheirOwnKeysOnceAuthenticationIsOn) {

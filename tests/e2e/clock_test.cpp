@@ -37,7 +37,7 @@ struct Clock : Lifecycle {
     void await_output(const std::string& jump) {
         cluster().await("word of " + jump, [&] {
             for (const std::uint32_t replica : {0U, 1U, 2U}) {
-                const fs::path log = cluster().layout().log(Ordinal{replica}) / "agent.log";
+                const fs::path log = cluster().agent_log(replica);
                 if (text_of(log).find("clock jumped by " + jump) == std::string::npos) return false;
             }
             return true;
@@ -51,7 +51,6 @@ struct Clock : Lifecycle {
 
 TEST_F(Clock, AJumpIsReportedAndChangesNothing) {
     form({.replicas = 3,
-          .policy = "parallel",
           .set = {"unresponsive_after=60s"},
           .run_by = [this](Cluster::Words up) { return with_shifted_clock(up); }});
     const auto ids = cluster().member_ids(3);

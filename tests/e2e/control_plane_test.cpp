@@ -97,7 +97,7 @@ TEST_P(ControlPlaneOnKine, MovesIntoEtcdUnderLoad) {
     control_plane.start_api_server(
         {"--etcd-servers=" + kine.address(), "--etcd-compaction-interval=2s"});
     begin_with_two_pods();
-    Cluster cluster({.replicas = 1, .policy = "parallel", .set = {}});
+    Cluster cluster({.replicas = 1, .set = {}});
     ApiLoad load(control_plane);
     ASSERT_TRUE(load.goes_on());
 
@@ -131,7 +131,7 @@ TEST_F(LongControlPlane, GoesOnAfterAllVolumesWereLost) {
     const fs::path store = dir / "store";
     fs::create_directory(store);
     Cluster cluster(
-        {.replicas = 3, .policy = "parallel", .set = {"backup_store=" + store.string()}});
+        {.replicas = 3, .set = {"backup_store=" + store.string()}});
     control_plane.start_api_server(cluster);
     begin_with_two_pods();
     const auto object = [&] {

@@ -163,7 +163,7 @@ TEST_F(Damage, AMissingDbWithItsWalKeptHeals) {
 }
 
 TEST_F(Damage, AMissingDbWhoseLogWasCompactedIsReplaced) {
-    form({.replicas = 3, .policy = "parallel", .set = {"snapshot_count=100"}});
+    form({.replicas = 3, .set = {"snapshot_count=100"}});
     // The log names a snapshot only after its file is written, so the second file proves that the
     // first one is in the log.
     cluster().await("two snapshots", [&] {

@@ -16,7 +16,7 @@ struct Death : Lifecycle {
         EXPECT_TRUE(writer().goes_on());
     }
     Cluster::Options impatient() {
-        return {.replicas = 3, .policy = "parallel", .set = {"unresponsive_after=10s"}};
+        return {.replicas = 3, .set = {"unresponsive_after=10s"}};
     }
 };
 
@@ -70,7 +70,7 @@ TEST_F(Death, AnAgentThatIsAskedToEndHandsLeadershipOver) {
     const auto leader_transfers = [&] {
         std::size_t times = 0;
         for (const std::uint32_t replica : {0U, 1U, 2U}) {
-            const std::string log = text_of(cluster().layout().etcd_log(Ordinal{replica}));
+            const std::string log = text_of(cluster().etcd_log(replica));
             for (std::size_t at = 0; (at = log.find("MsgTimeoutNow", at)) != std::string::npos;
                  ++at)
                 ++times;
@@ -86,45 +86,44 @@ TEST_F(Death, AnAgentThatIsAskedToEndHandsLeadershipOver) {
     expect_same_members(ids);
 }
 
-// The agent cannot know if this is a restart or a removal. It asks for a while, then ends in order.
+// The agent cannot know if this is a restart or a removal. It ends in order.
 TEST_F(Death, AnAgentThatCannotLearnWhatIsDesiredStopsAsForARestart) {
     Cluster::Options options;
-    options.set.insert(options.set.end(), {"desired_wait=2s", "grace_period=1h"});
+    options.set.insert(options.set.end(), {"grace_period=1h"});
     const auto ids = form(options).member_ids(3);
-    const auto desired = cluster().layout().desired();
+    const auto desired = cluster().server(1).desired();
     const std::string before = text_of(desired);
     const pid_t agent = cluster().agent_pid(1);
     std::ofstream(desired) << "not a number\n";
     cluster().signal_agent(1, SIGTERM);
     cluster().await("its end", [&] { return !alive(agent); });
-    const std::string log = text_of(cluster().layout().log(Ordinal{1}) / "agent.log");
+    const std::string log = text_of(cluster().agent_log(1));
     EXPECT_NE(log.find("this stop is treated as a restart"), std::string::npos) << log;
     EXPECT_NE(log.find("exit: asked to stop"), std::string::npos) << log;
     std::ofstream(desired) << before;
     expect_same_members(ids);
 }
 
-TEST_F(Death, SupervisorAndAllKilledThenUpAgain) {
+TEST_F(Death, UpAndAllKilledThenUpAgain) {
     const auto ids = form().member_ids(3);
     cluster().kill_everything();
     cluster().start();
     expect_same_members(ids);
 }
 
-TEST_F(Death, UpEndsWithTheLastEtcdOfADirectoryThatWasDeleted) {
+TEST_F(Death, UpEndsWhenItsDirectoryIsDeleted) {
     Cluster deleted({.replicas = 1, .set = {}});
     deleted.await_steady(1);
     const pid_t agent = deleted.agent_pid(0);
     const pid_t etcd = deleted.etcd_pid(0);
-    const std::filesystem::path root = deleted.layout().root();
+    const std::filesystem::path root = deleted.layout().home();
     std::error_code error;
     // The agent may write a file meanwhile.
     deleted.await("the deletion", [&] {
         std::filesystem::remove_all(root, error);
         return !error;
     });
-    ::kill(etcd, SIGKILL);
-    deleted.await("the end of all", [&] { return !alive(agent) && processes_about(root).empty(); });
+    deleted.await("the end of all", [&] { return !alive(agent) && !alive(etcd) && processes_about(root).empty(); });
 }
 
 TEST_F(Death, AReplicaThatStandsStillBeyondTheLimitIsReplacedAndComesBack) {

@@ -65,9 +65,9 @@ TEST_F(Discontinuity, VolumesThatAreMountedTooLateAreUsedAgain) {
 // The nonce is that of the last start, and the recorded mark is old. Only a running agent can show
 // that the volume is old.
 TEST_F(Discontinuity, AVolumeRolledBackWithinOneStartIsFoundByAPeersMemory) {
-    form({.replicas = 3, .policy = "parallel", .set = {"high_water_period=10m", "peers_wait=20s"}});
+    form({.replicas = 3, .set = {"high_water_period=10m", "peers_wait=20s"}});
     const std::string id = cluster().member_id(1);
-    const fs::path copy = cluster().layout().root() / "older";
+    const fs::path copy = cluster().layout().home() / "older";
     copy_at_one_instant(1, copy);
     // Not the index in etcd's status: the copy also has the entries that were not committed yet.
     const LogIndex copied = disk::report_on({copy}).last.index;
@@ -86,9 +86,9 @@ TEST_F(Discontinuity, AVolumeRolledBackWithinOneStartIsFoundByAPeersMemory) {
 }
 
 TEST_F(LongDiscontinuity, SwappedVolumesAreSetAside) {
-    form({.replicas = 5, .policy = "parallel", .set = {}});
+    form({.replicas = 5, .set = {}});
     cluster().stop_all();
-    const fs::path between = cluster().layout().root() / "between";
+    const fs::path between = cluster().layout().home() / "between";
     fs::rename(cluster().volume(1), between);
     fs::rename(cluster().volume(2), cluster().volume(1));
     fs::rename(between, cluster().volume(2));

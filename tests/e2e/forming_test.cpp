@@ -1,20 +1,15 @@
-// Case 1: a cluster is formed once, according to the record, under both policies.
-#include <filesystem>
-#include <stdexcept>
-
-#include "adapters/pki/pki.hpp"
+// Case 1: a cluster is formed once, according to the record.
 #include "tests/e2e/support/lifecycle.hpp"
 
 namespace quorate::e2e {
-namespace fs = std::filesystem;
 namespace {
 
 struct Forming : Lifecycle {};
 struct LongForming : Lifecycle {};  // only `tools/test --long`
 
-TEST_F(Forming, OneReplicaFormsInOrder) { form({.replicas = 1, .policy = "ordered", .set = {}}); }
-TEST_F(LongForming, FiveReplicasFormInOrder) {
-    form({.replicas = 5, .policy = "ordered", .set = {}});
+TEST_F(Forming, OneReplicaForms) { form({.replicas = 1, .set = {}}); }
+TEST_F(LongForming, FiveReplicasForm) {
+    form({.replicas = 5, .set = {}});
 }
 
 // Otherwise the leader waits 7 s for a member that is stopping too.
@@ -27,74 +22,72 @@ TEST_F(Forming, DownStopsTheLeaderLast) {
     });
     cluster().stop_all();
     const std::string said = cluster().said();
-    const std::size_t last = said.rfind(": stopping the agent");
+    const std::size_t last = said.rfind(": stopping its agent");
     EXPECT_EQ(said.at(last - 1), '2') << said;
     cluster().start();
     cluster().await_steady(3);
 }
 
-// Three founders were named, but only one replica was desired before the others began (S2), as if
-// the number had changed within those milliseconds.
-void name_three_founders(const machine::Layout& layout) {
-    ClusterRecord record;
-    record.revision = RecordRevision{1};
-    record.lineage = Lineage{"founded-by-three"};
-    record.epoch = Epoch{1};
-    record.stage = RecordStage::forming;
-    record.token = "founded-by-three-1";
-    for (const std::uint32_t founder : {0U, 1U, 2U}) {
-        record.founders.push_back(Ordinal{founder});
-        record.replicas[Ordinal{founder}].claim = VolumeClaim::holding;
-    }
-    fs::create_directories(layout.record().parent_path());
-    if (!pki::ensure_pki(layout.pki(), {"localhost", "127.0.0.1"}))
-        throw std::runtime_error("there is no CA");
-    const auto written = machine::swap_record(
-        layout.record(), layout.lease(), WriteRecord{RecordRevision{}, record, Fence{}},
-        machine::Seal(layout.pki(), [](const std::string&) {}));
-    if (!written || written->conflict) throw std::runtime_error("the record was not written");
+using Returning = Lifecycle;
+
+TEST_F(Returning, DownAndUpAgainIsTheSameCluster) {
+    const ClusterRecord before = form().record();
+    const auto ids = cluster().member_ids(3);
+    cluster().stop_all();
+    for (const int replica : {0, 1, 2})
+        EXPECT_EQ(text_of(cluster().agent_log(replica)).find("could not save"), std::string::npos)
+            << "a majority of the servers outlasts the agents";
+    cluster().start();
+    cluster().await_steady(3);
+    EXPECT_EQ(cluster().member_ids(3), ids);
+    EXPECT_EQ(cluster().record().lineage, before.lineage);
+    EXPECT_EQ(cluster().record().epoch, before.epoch);
+    EXPECT_EQ(cluster().record().cluster_id, before.cluster_id);
+    EXPECT_TRUE(writer().goes_on());
 }
 
-TEST_F(Forming, AFounderWhoseOthersNeverRanFormsAlone) {
-    form({.replicas = 1, .policy = "parallel", .set = {}, .before_start = name_three_founders});
-    EXPECT_EQ(cluster().record().lineage, Lineage{"founded-by-three"});
-    EXPECT_EQ(cluster().record().epoch, Epoch{2}) << "rebuilt from the only one that ran";
-    cluster().scale(3);
+TEST_F(Returning, AServerThatLosesItsDirectoryIsReplacedAlsoTheFirst) {
+    form();
+    for (const int replica : {1, 0}) {
+        const std::string id = cluster().member_id(replica);
+        std::error_code error;
+        // Its processes may write a file meanwhile.
+        cluster().await("the deletion", [&] {
+            std::filesystem::remove_all(cluster().server(replica).root(), error);
+            return !error;
+        });
+        cluster().await_replaced(replica, id);
+        cluster().await_steady(3);
+    }
+}
+
+TEST_F(Returning, AMajorityOfLostDirectoriesIsLeftToAPerson) {
+    form();
+    stop_writing_and_settle(3);
+    cluster().stop_all();
+    for (const int replica : {1, 2})
+        std::filesystem::remove_all(cluster().server(replica).root());
+    EXPECT_EQ(cluster().command({"up", "--detach", "--set", "quota=3GiB"}).status, 5);
+    cluster().start();
+    cluster().await("the next step", [&] {
+        return cluster().status().dump().find("quorate server give-up 1 2") != std::string::npos;
+    });
+    ASSERT_EQ(cluster().command({"server", "give-up", "1", "2"}).status, 0);
+    cluster().await("a rebuild", [&] {
+        const Ran plan = cluster().command({"recover", "plan", "--output", "json"});
+        return plan.status == 0 &&
+               cluster().command({"recover", "apply", "--approve", nlohmann::json::parse(plan.out)["plan_id"]}).status == 0;
+    });
     cluster().await_steady(3);
 }
 
-struct Returning : Lifecycle {
-    void is_the_same_cluster_after_down_and_up(const std::string& policy) {
-        form({.replicas = 3, .policy = policy, .set = {}});
-        const ClusterRecord before = cluster().record();
-        const auto ids = cluster().member_ids(3);
-        cluster().stop_all();
-        cluster().start();
-        cluster().await_steady(3);
-        EXPECT_EQ(cluster().member_ids(3), ids);
-        EXPECT_EQ(cluster().record().lineage, before.lineage);
-        EXPECT_EQ(cluster().record().epoch, before.epoch);
-        EXPECT_EQ(cluster().record().cluster_id, before.cluster_id);
-        EXPECT_TRUE(writer().goes_on());
-    }
-};
-
-TEST_F(Returning, DownAndUpAgainIsTheSameCluster) {
-    is_the_same_cluster_after_down_and_up("parallel");
-}
-
 TEST_F(Returning, UpSucceedsAlthoughTheReaderOfItsOutputHasEnded) {
-    form({.replicas = 1, .policy = "parallel", .set = {}});
+    form({.replicas = 1, .set = {}});
     cluster().stop_all();
     const Ran up = run({"/bin/bash", "-c", R"(exec > >(:); wait $!; exec "$@")", "bash",
-                        quorate_binary(), "up", "--detach", "--dir", cluster().layout().root()});
+                        quorate_binary(), "up", "--detach", "--dir", cluster().layout().home()});
     EXPECT_EQ(up.status, 0) << up.err;
     cluster().await_steady(1);
-}
-
-// Replica 0 alone cannot serve, so a controller that waits until it is ready would wait for ever.
-TEST_F(Returning, DownAndUpAgainInOrderDoesNotWaitForAQuorumThatIsNotStarted) {
-    is_the_same_cluster_after_down_and_up("ordered");
 }
 
 }  // namespace

@@ -70,7 +70,7 @@ TEST_F(Journals, AReportNamesAKillWhileTheClusterRunsAndAfterItStopped) {
     const std::string explained = cluster().command({"explain", "--verbose"}).out;
     EXPECT_NE(explained.find("signal 9"), std::string::npos) << explained;
     EXPECT_EQ(explained.find("(V03 "), std::string::npos) << "a small step:\n" << explained;
-    const fs::path page = cluster().layout().root() / "incident.html";
+    const fs::path page = cluster().layout().home() / "incident.html";
     const auto expect_report = [&](const char* ending) {
         cluster().await(std::string("a report with ") + ending, [&] {
             return cluster().command({"report", "--since", "1h", "--to", page}).out.find(ending) !=
@@ -131,7 +131,7 @@ TEST_F(Journals, AnotherReplicasOneIsSetAside) {
 
 TEST_F(Journals, AFlippedBitInAnExportedOneIsFoundAndLocated) {
     form();
-    const fs::path file = cluster().layout().root() / "exported";
+    const fs::path file = cluster().layout().home() / "exported";
     // As from a pod: through standard output.
     const Ran exported = run(
         {"sh", "-c",
@@ -148,7 +148,6 @@ TEST_F(Journals, AFlippedBitInAnExportedOneIsFoundAndLocated) {
 TEST_F(Journals, AnIdleClusterWritesAFewRecordsAMinute) {
     // A minute with the usual periods takes six seconds here, because all periods are a tenth.
     form({.replicas = 3,
-          .policy = "parallel",
           .set = {"probe_period=500ms", "heartbeat_period=3s", "hash_check_period=6s",
                   "high_water_period=6s"}});
     writer().stop();

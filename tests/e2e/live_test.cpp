@@ -17,7 +17,7 @@ struct LiveView : Lifecycle {
 };
 
 TEST_F(LiveView, SaysPlainLinesWhereThereIsNoTerminal) {
-    form({.replicas = 1, .policy = "parallel", .set = {}});
+    form({.replicas = 1, .set = {}});
     await_said("etcd is serving");
     EXPECT_EQ(cluster().said().find('\x1b'), std::string::npos) << cluster().said();
     cluster().kill_etcd(0);
@@ -29,13 +29,13 @@ TEST_F(LiveView, TheClusterStartsAlthoughItsOutputIsNotRead) {
         up.insert(up.begin(), {"bash", "-c", R"(exec > >(true); wait $!; exec "$@")", "bash"});
         return up;
     };
-    form({.replicas = 1, .policy = "parallel", .set = {}, .run_by = into_closed_pipe});
+    form({.replicas = 1, .set = {}, .run_by = into_closed_pipe});
 }
 
 using test::on_a_terminal;
 
 TEST_F(LiveView, DrawsMembersAndWhatHappenedInPlaceOnATerminal) {
-    form({.replicas = 1, .policy = "parallel", .set = {}, .run_by = on_a_terminal});
+    form({.replicas = 1, .set = {}, .run_by = on_a_terminal});
     const std::string other_screen = "\x1b[?1049h";
     const std::string first_screen = "\x1b[?1049l";
     await_said("leader");
@@ -49,11 +49,11 @@ TEST_F(LiveView, DrawsMembersAndWhatHappenedInPlaceOnATerminal) {
 }
 
 TEST_F(LiveView, OfStatusShowsWhatHappensAndEndsWithoutTheCluster) {
-    form({.replicas = 1, .policy = "parallel", .set = {}});
+    form({.replicas = 1, .set = {}});
     EXPECT_EQ(cluster().command({"status", "--watch"}).status, 2) << "there is no terminal";
-    const auto screen = cluster().layout().root() / "test-watch.log";
+    const auto screen = cluster().layout().home() / "test-watch.log";
     test::Process watch(
-        on_a_terminal({quorate_binary(), "status", "--watch", "--dir", cluster().layout().root()}),
+        on_a_terminal({quorate_binary(), "status", "--watch", "--dir", cluster().layout().home()}),
         screen);
     const auto await_shown = [&](const std::string& text) {
         cluster().await(text, [&] { return text_of(screen).find(text) != std::string::npos; });
@@ -61,7 +61,7 @@ TEST_F(LiveView, OfStatusShowsWhatHappensAndEndsWithoutTheCluster) {
     await_shown("1 of 1 serves");
     cluster().kill_etcd(0);
     await_shown("start etcd on replica 0");
-    for (const pid_t pid : processes_about(cluster().layout().root()))
+    for (const pid_t pid : processes_about(cluster().layout().home()))
         if (pid != watch.pid() &&
             text_of("/proc/" + std::to_string(pid) + "/cmdline").find("--watch") !=
                 std::string::npos)

@@ -5,7 +5,7 @@ shared_library('slow_syncs', 'support/slow_syncs.cpp')
 e2e_cluster = static_library('e2e_cluster',
   'support/cluster.cpp', 'support/lifecycle.cpp', 'support/ports.cpp', 'support/writer.cpp',
   include_directories: root, override_options: together,
-  link_with: [adapters_etcd, adapters_machine, adapters_peer, adapters_journal, adapters_disk, adapters_process, cli_lib, test_process, xv_releases],
+  link_with: [adapters_etcd, adapters_machine, adapters_peer, adapters_journal, adapters_disk, adapters_process, adapters_servers, cli_lib, test_process, xv_releases],
   dependencies: [gtest_main_light, json, threads])
 # The same with kine, its databases and a control plane.
 e2e_support = static_library('e2e_support',

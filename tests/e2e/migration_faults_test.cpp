@@ -26,7 +26,7 @@ struct MigrationFault : MigrationUnderLoad,
     static Moment moment() { return std::get<Moment>(GetParam()); }
 
     void run_to_the_moment(int replicas = 1) {
-        plan({.replicas = replicas, .policy = "parallel", .set = {}});
+        plan({.replicas = replicas, .set = {}});
         start_apply();
         hold_at(moment());
     }
@@ -130,7 +130,7 @@ TEST_F(LongMigrationKilled, IsAbortedFromAnotherTerminal) {
     plan();
     start_apply();
     hold_at(Moment::closed);
-    Process abort({quorate_binary(), "migrate", "abort", "--dir", cluster->layout().root()},
+    Process abort({quorate_binary(), "migrate", "abort", "--dir", cluster->layout().home()},
                   dir / "apply.log");
     EXPECT_EQ(apply.await_exit(), 8);
     signal_migration(SIGCONT);

@@ -16,7 +16,7 @@ namespace fs = std::filesystem;
 
 struct MigrationSources : testing::Test {
     static Cluster::Options single(std::vector<std::string> set = {}) {
-        return {.replicas = 1, .policy = "parallel", .set = std::move(set)};
+        return {.replicas = 1, .set = std::move(set)};
     }
 
     // In the layout of k3s.
@@ -97,7 +97,7 @@ TEST_F(MigrationSources, ThePlanRefusesADiskThatIsTooSmall) {
     std::optional<Mount> disk;
     Cluster::Options options = single();
     options.before_start = [&](const machine::Layout& layout) {
-        disk.emplace(layout.replica(Ordinal{0}), "size=400m,mode=0700");
+        disk.emplace(layout.of_replica(Ordinal{0}).replica(Ordinal{0}), "size=400m,mode=0700");
     };
     Cluster cluster(options);
     make_table();

@@ -85,7 +85,7 @@ INSTANTIATE_TEST_SUITE_P(From, Migration,
                          [](const auto& kind) { return test::name_of(kind.param); });
 
 TEST_P(Migration, EveryRevisionOfKineStaysWhileClientsWrite) {
-    Cluster cluster({.replicas = 3, .policy = "parallel", .set = {}});
+    Cluster cluster({.replicas = 3, .set = {}});
     std::vector<std::unique_ptr<ApiServer>> clients;
     for (int number : {1, 2, 3})
         clients.push_back(std::make_unique<ApiServer>(kine, number));
@@ -115,7 +115,7 @@ TEST(MigrationTarget, ThatHoldsKeysByNowIsLeftAsItIs) {
     test::Kine kine(dir.path(), test::kine_in(dir / "state.db"));
     kine.start();
     ASSERT_TRUE(kine.write("/registry/pods/a", "put /registry/pods/a x"));
-    Cluster cluster({.replicas = 1, .policy = "parallel", .set = {}});
+    Cluster cluster({.replicas = 1, .set = {}});
     const std::string source = "sqlite:" + (dir / "state.db").string();
     const Ran planned = cluster.command({"migrate", "plan", source, "--output", "json"});
     const std::string token = Json::parse(planned.out)["plan_id"];
@@ -158,14 +158,14 @@ TEST_P(MigrationAtRandom, EndsByItselfAfterAKill) {
     std::chrono::steady_clock::duration whole{};  // of the first round, which has no kill
     for (int round = 0; round <= 20; ++round) {
         ASSERT_TRUE(kine.write(key, "put " + key + " " + std::to_string(round)));
-        Cluster cluster({.replicas = replicas, .policy = "parallel", .set = {}});
+        Cluster cluster({.replicas = replicas, .set = {}});
         const Ran planned = cluster.command({"migrate", "plan", source, "--output", "json"});
         ASSERT_EQ(planned.status, 0) << planned.err;
         const std::string token = Json::parse(planned.out)["plan_id"];
         const std::filesystem::path switched = dir / ("switched-" + std::to_string(round));
         Cluster::Words words{
             quorate_binary(),       "migrate", "apply", "--approve", token, "--dir",
-            cluster.layout().root()};
+            cluster.layout().home()};
         if (GetParam() != Victim::command)
             words.insert(words.end(), {"--then", "touch " + switched.string()});
         Process apply(words, dir / "apply.log");

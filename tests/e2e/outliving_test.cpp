@@ -1,6 +1,7 @@
 // etcd outlives its agent, and a planned stop does not wait for watches.
 #include <algorithm>
 #include <csignal>
+#include <fstream>
 
 #include "tests/e2e/support/lifecycle.hpp"
 
@@ -23,7 +24,7 @@ struct Outliving : Lifecycle {
     void kill_agents_for_good(const std::vector<int>& ordinals) {
         for (const int ordinal : ordinals) {
             const auto log =
-                cluster().layout().agent_log(Ordinal{static_cast<std::uint32_t>(ordinal)});
+                cluster().agent_log(ordinal);
             std::filesystem::remove(log);
             std::filesystem::create_directory(log);
         }
@@ -66,7 +67,7 @@ TEST_F(Outliving, TenKillsOfAllAgentsRestartNoEtcdAndFailNoRequest) {
 }
 
 TEST_F(Outliving, AReattachedEtcdThatEndsIsStartedAgain) {
-    form({.replicas = 1, .policy = "parallel", .set = {}});
+    form({.replicas = 1, .set = {}});
     const pid_t etcd = cluster().etcd_pid(0);
     kill_agents({0});
     cluster().await_steady(1);
@@ -78,26 +79,26 @@ TEST_F(Outliving, AReattachedEtcdThatEndsIsStartedAgain) {
 }
 
 TEST_F(Outliving, WhenNoAgentCanStartEtcdServesUntilAPause) {
-    form({.replicas = 1, .policy = "parallel", .set = {}});
+    form({.replicas = 1, .set = {}});
     const pid_t etcd = cluster().etcd_pid(0);
     kill_agents_for_good({0});
     cluster().await("an agent that fails", [&] {
-        return cluster().said().find("exited with code 1") != std::string::npos;
+        return text_of(cluster().layout().server_log()).find("exit status 1") != std::string::npos;
     });
     EXPECT_TRUE(writer().goes_on());
     EXPECT_EQ(cluster().etcd_pid(0), etcd);
     cluster().scale(0);
     cluster().await("the end of etcd", [&] { return !alive(etcd); });
-    std::filesystem::remove(cluster().layout().agent_log(Ordinal{0}));
+    std::filesystem::remove(cluster().agent_log(0));
     cluster().scale(1);
     cluster().await_steady(1);
 }
 
 TEST_F(Outliving, AfterAllOfQuorateWasKilledUpReattachesEtcdAndDownEndsIt) {
-    form({.replicas = 1, .policy = "parallel", .set = {}});
+    form({.replicas = 1, .set = {}});
     const pid_t etcd = cluster().etcd_pid(0);
     const auto kill_quorate = [&] {
-        std::vector<pid_t> others = processes_about(cluster().layout().root());
+        std::vector<pid_t> others = processes_about(cluster().layout().home());
         std::erase(others, etcd);
         for (const int signal : {SIGSTOP, SIGKILL})
             for (const pid_t pid : others)
@@ -126,21 +127,21 @@ TEST_F(Outliving, AnEtcdWhoseVolumeWasReplacedIsNotReattached) {
     const auto data = cluster().volume(1) / "etcd";
     std::filesystem::rename(data, files / "etcd");
     std::filesystem::create_directories(data / "member" / "wal");
-    std::filesystem::remove(cluster().layout().agent_log(Ordinal{1}));
+    std::filesystem::remove(cluster().agent_log(1));
     cluster().await("the end of that etcd", [&] { return !alive(etcd); });
     cluster().await_steady(3);
 }
 
 TEST_F(Outliving, APlannedStopDoesNotWaitForAWatch) {
     if (etcd_release("3.6") == nullptr) GTEST_SKIP() << "etcd 3.4 does not wait for watches";
-    form({.replicas = 1, .policy = "parallel", .set = {"stop_grace=1m"}, .etcd = "3.6"});
+    form({.replicas = 1, .set = {"stop_grace=1m"}, .etcd = "3.6"});
     Process watcher = etcdctl("watch", "watch watched");
     cluster().await("the watch", [&] { return has_watched("before"); });
     const pid_t agent = cluster().agent_pid(0);
     cluster().signal_agent(0, SIGTERM);
     cluster().await("its end", [&] { return !alive(agent); });
     // etcd writes this when it has waited for the watch until its request timeout.
-    EXPECT_EQ(text_of(cluster().layout().etcd_log(Ordinal{0})).find("closed etcd server"),
+    EXPECT_EQ(text_of(cluster().etcd_log(0)).find("closed etcd server"),
               std::string::npos);
     cluster().await_steady(1);
     cluster().await("the watch to continue", [&] { return has_watched("after"); });
@@ -149,21 +150,22 @@ TEST_F(Outliving, APlannedStopDoesNotWaitForAWatch) {
 // The removal of the second of two voters needs its vote.
 TEST_F(Outliving, AMemberClosesItsClientPortBeforeAScaleDownRemovesIt) {
     if (etcd_release("3.6") == nullptr) GTEST_SKIP() << "etcd 3.4 does not wait for watches";
-    form({.replicas = 2, .policy = "parallel", .set = {}, .etcd = "3.6"});
+    form({.replicas = 2, .set = {}, .etcd = "3.6"});
+    std::ifstream file(cluster().agent_log(1));  // it is set aside with the server's directory
     cluster().scale(1);
     cluster().await_steady(1);
-    cluster().await("its end", [&] { return cluster().processes_of(1).empty(); });
-    const std::string log = text_of(cluster().layout().agent_log(Ordinal{1}));
+    cluster().await("its end", [&] { return processes_about(cluster().server(1).root()).empty(); });
+    const std::string log(std::istreambuf_iterator<char>(file), {});
     EXPECT_NE(log.find("closes its client port"), std::string::npos) << log;
     EXPECT_TRUE(writer().goes_on());
 }
 
 TEST_F(Outliving, ClientEnvNamesANewReplicaOnlyWhenItVotes) {
-    form({.replicas = 1, .policy = "parallel", .set = {}});
+    form({.replicas = 1, .set = {}});
     cluster().scale(2);
-    const std::string port = ":" + std::to_string(cluster().client_port(1));
+    const std::string url = cluster().client_url(1);
     cluster().await("its endpoint", [&] {
-        return text_of(cluster().layout().client_env()).find(port) != std::string::npos;
+        return text_of(cluster().layout().client_env()).find(url) != std::string::npos;
     });
     const MemberStatus status = cluster().client(1)->status(seconds(30));
     EXPECT_TRUE(status.answers && !status.learner);

@@ -15,7 +15,7 @@ struct PartialRestore : testing::Test {
     void start() {
         std::filesystem::create_directory(store);
         cluster.emplace(Cluster::Options{
-            .replicas = 1, .policy = "parallel", .set = {"backup_store=" + store}});
+            .replicas = 1, .set = {"backup_store=" + store}});
         cluster->await("the first snapshot", [&] {
             const Ran listed =
                 run({quorate_binary(), "snapshot", "list", store, "--output", "json"});
@@ -93,7 +93,7 @@ using LongPartialRestore = PartialRestore;
 
 TEST_F(LongPartialRestore, TakesTheNewestSnapshotIfTheBackupEndsBeforeTheDeletion) {
     std::filesystem::create_directory(store);
-    cluster.emplace(Cluster::Options{.replicas = 1, .policy = "parallel", .set = {}});
+    cluster.emplace(Cluster::Options{.replicas = 1, .set = {}});
     cluster->put("a", "saved");
     ASSERT_EQ(cluster->command({"snapshot", "create", store}).status, 0);
     cluster->erase("a");

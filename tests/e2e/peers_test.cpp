@@ -1,4 +1,4 @@
-// Agents that connect by TCP, like those of pods, form the same cluster.
+// Agents report to each other how far their logs have come.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -17,7 +17,7 @@ struct Peers : Lifecycle {
     }
     bool anybody_was_refused() {
         return std::any_of(std::begin(replicas), std::end(replicas), [&](std::uint32_t replica) {
-            const std::string log = text_of(cluster().layout().agent_log(Ordinal{replica}));
+            const std::string log = text_of(cluster().agent_log(replica));
             return log.find("a report between agents was refused") != std::string::npos;
         });
     }
@@ -25,9 +25,8 @@ struct Peers : Lifecycle {
     static constexpr std::uint32_t replicas[] = {0, 1, 2};
 };
 
-TEST_F(Peers, ByTcpTheyRememberEachOtherThroughADeathAndAWipedVolume) {
-    form({.replicas = 3, .policy = "parallel", .set = {"peers_over=tcp"}});
-    EXPECT_FALSE(fs::exists(cluster().layout().peer_socket(Ordinal{0})));
+TEST_F(Peers, RememberEachOtherThroughADeathAndAWipedVolume) {
+    form({.replicas = 3, .set = {}});
     await_report_of_replica_1_at_agent_0();
 
     const std::string id = cluster().member_id(1);

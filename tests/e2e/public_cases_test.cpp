@@ -22,7 +22,7 @@ namespace fs = std::filesystem;
 
 struct PublicCases : testing::Test {
     static Cluster::Options one(std::vector<std::string> set = {}) {
-        return {.replicas = 1, .policy = "parallel", .set = std::move(set)};
+        return {.replicas = 1, .set = std::move(set)};
     }
     static std::string get(Cluster& cluster, const std::string& key) {
         const auto answer = cluster.serving_client()->get(key, seconds(30));
@@ -40,7 +40,7 @@ struct PublicCases : testing::Test {
         fs::create_directory(store);
         auto follower = std::make_unique<test::Process>(
             std::vector<std::string>{quorate_binary(), "backup", "follow", store, "--dir",
-                                     cluster.layout().root()},
+                                     cluster.layout().home()},
             dir / "follow.log");
         cluster.await("the first snapshot", [&] {
             return text_of(dir / "follow.log").find("all later changes") != std::string::npos;
@@ -122,7 +122,7 @@ TEST_F(PublicCases, ABackupDoesNotGoOnWithAnotherCluster) {
     Cluster cluster(one());
     fs::create_directory(dir / "store");
     // Without the directory in its words, it outlives the cluster.
-    const test::Process follower({"/usr/bin/env", "-C", cluster.layout().root(), quorate_binary(),
+    const test::Process follower({"/usr/bin/env", "-C", cluster.layout().home(), quorate_binary(),
                                   "backup", "follow", dir / "store", "--dir", "."},
                                  dir / "follow.log");
     const auto said = [&](const std::string& line) {
@@ -131,9 +131,8 @@ TEST_F(PublicCases, ABackupDoesNotGoOnWithAnotherCluster) {
     };
     said("backing up all later changes");
     cluster.stop_all();
-    fs::remove_all(cluster.volume(0));
-    fs::remove(cluster.layout().record());
-    cluster.start();
+    fs::remove_all(cluster.layout().root());
+    cluster.start({"--begin-empty"});
     cluster.await_steady(1);
     cluster.put("a", "value");
     said("starting over with a new snapshot");
@@ -263,7 +262,7 @@ TEST_F(PublicCases, Omni3300AnInterruptedRestoreIsNotDone) {
     cluster.serving_client()->snapshot(plain, seconds(30));
     cluster.stop_all();
     fs::remove_all(cluster.volume(0));
-    test::Process up({quorate_binary(), "up", "--dir", cluster.layout().root(), "--from", plain},
+    test::Process up({quorate_binary(), "up", "--dir", cluster.layout().home(), "--from", plain},
                      dir / "up.log");
     cluster.await("some of the restored data", [&] {
         return fs::exists(cluster.volume(0)) && !fs::is_empty(cluster.volume(0));
@@ -287,7 +286,7 @@ TEST_F(PublicCases, Omni3300AnInterruptedRestoreIsNotDone) {
 // kubernetes/kubernetes#89595: each member was restored from a snapshot of its own, and they
 // differed for ever.
 TEST_F(PublicCases, Kubernetes89595AllMembersHoldOneContent) {
-    Cluster cluster({.replicas = 3, .policy = "parallel", .set = {}});
+    Cluster cluster({.replicas = 3, .set = {}});
     cluster.put("a", "value");
     cluster.serving_client()->snapshot(plain, seconds(30));
     cluster.stop_all();

@@ -87,7 +87,7 @@ TEST_F(QuorumLoss, TwoVolumesGoneParksAndARecoveryGrowsBack) {
 }
 
 TEST_F(LongQuorumLoss, TwoVolumesGoneReplicaZeroAmongThemNeedsTheToolThatRebuilds) {
-    form({.replicas = 3, .policy = "parallel", .set = {}, .lone_etcd = true});
+    form({.replicas = 3, .set = {}, .lone_etcd = true});
     stop_writing_and_settle(3);
     lose({0, 1});
     cluster().await("parked");
@@ -113,7 +113,7 @@ TEST_F(QuorumLoss, NothingIsForcedWhileTheLostReplicaMayReturn) {
     cluster().while_dead({1, 2}, [&] {
         for (const int ordinal : {1, 2}) {
             auto lock = machine::FileLock::attempt(
-                cluster().layout().agent_lock(Ordinal{static_cast<std::uint32_t>(ordinal)}));
+                cluster().agent_lock(ordinal));
             ASSERT_TRUE(lock) << "replica " << ordinal << ": " << lock.error().what;
             locks[ordinal - 1] = std::move(*lock);
         }
@@ -140,7 +140,7 @@ TEST_F(LongQuorumLoss, NoRebuildIsOfferedWhileMembersOnlyHang) {
     for (const pid_t etcd : hanging)
         ASSERT_TRUE(etcd != 0 && ::kill(etcd, SIGSTOP) == 0);
     cluster().await("the finding in the agent's log", [&] {
-        return text_of(cluster().layout().agent_log(Ordinal{0})).find("a quorum is intact") !=
+        return text_of(cluster().agent_log(0)).find("a quorum is intact") !=
                std::string::npos;
     });
     for (const std::string& text :
@@ -177,7 +177,7 @@ TEST_F(QuorumLoss, TwoWipedWhileTheThirdIsDownFormNoEmptyCluster) {
     stop_writing_and_settle(3);
     cluster().stop_all();
     {
-        auto down = machine::FileLock::attempt(cluster().layout().agent_lock(Ordinal{0}));
+        auto down = machine::FileLock::attempt(cluster().agent_lock(0));
         ASSERT_TRUE(down);
         fs::remove_all(cluster().volume(1));
         fs::remove_all(cluster().volume(2));

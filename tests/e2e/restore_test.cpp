@@ -26,8 +26,8 @@ class Restore : public Lifecycle {
         return found == nullptr ? "no answer" : found->value_or("none");
     }
     // Three objects are in the snapshot; then one is changed, one deleted, and another made.
-    void begin(int replicas, const std::string& policy = "parallel") {
-        form({.replicas = replicas, .policy = policy, .set = {}, .lone_etcd = true});
+    void begin(int replicas) {
+        form({.replicas = replicas, .set = {}, .lone_etcd = true});
         wrap_restore_tool();
         stop_writing_and_settle(replicas);
         for (const char* pod : {"a", "b", "c"})
@@ -59,7 +59,7 @@ class Restore : public Lifecycle {
     }
     Cluster::Words apply_words(const std::string& token) {
         return {quorate_binary(),         "restore", "apply", "--approve", token, "--dir",
-                cluster().layout().root()};
+                cluster().layout().home()};
     }
     bool restore_runs() {
         const auto operation = cluster().record().operation;
@@ -253,7 +253,7 @@ TEST_F(LongRestore, EndsByItselfWhereverAnAgentIsKilled) {
 }
 
 TEST_F(LongRestore, RepairsAClusterThatHasLostAllVolumes) {
-    begin(3, "ordered");
+    begin(3);
     cluster().while_dead({0, 1, 2}, [&] {
         for (const int replica : {0, 1, 2})
             fs::remove_all(cluster().volume(replica));
@@ -328,7 +328,7 @@ class LongBeginning : public Restore {
         cluster().stop_all();
         for (const int replica : {0, 1, 2})
             fs::remove_all(cluster().volume(replica));
-        up_ = Process({quorate_binary(), "up", "--dir", layout.root(), "--from", store},
+        up_ = Process({quorate_binary(), "up", "--dir", layout.home(), "--from", store},
                       dir / "up.log");
         const auto has_begun = [&] {
             return fs::exists(layout.cluster() / "beginning") || fs::exists(cluster().volume(0));

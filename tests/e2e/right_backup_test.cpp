@@ -43,7 +43,7 @@ struct RightBackup : testing::Test {
             .write(reinterpret_cast<const char*>(&by_seconds), sizeof by_seconds);
         const Ran made = run({"env", "LD_PRELOAD=" QUORATE_SHIFTED_CLOCK,
                               "QUORATE_SHIFTED_BY=" + (dir / "shift").string(), quorate_binary(),
-                              "snapshot", "create", store, "--dir", cluster.layout().root()});
+                              "snapshot", "create", store, "--dir", cluster.layout().home()});
         ASSERT_EQ(made.status, 0) << made.err;
     }
     Ran plan(Words more = {}) const {
@@ -64,7 +64,7 @@ struct RightBackup : testing::Test {
     // Nothing is left but the store.
     void lose_machine() {
         cluster.stop_all();
-        for (const auto& entry : fs::directory_iterator(cluster.layout().root()))
+        for (const auto& entry : fs::directory_iterator(cluster.layout().home()))
             fs::remove_all(entry.path());
     }
     void up(const Words& more) {
@@ -74,7 +74,7 @@ struct RightBackup : testing::Test {
     // For a start that is to be refused, which happens before any port is taken.
     Ran refused_up(Words more) const {
         more.insert(more.begin(), {"up", "--detach", "--replicas", "1", "--port-base",
-                                   std::to_string(cluster.client_port(0))});
+                                   std::to_string(cluster.ports().client)});
         const Ran ran = cluster.command(more);
         EXPECT_EQ(ran.status, 2) << ran.out << ran.err;
         EXPECT_EQ(std::ranges::count(ran.err, '\n'), 1) << ran.err;
@@ -318,12 +318,12 @@ TEST_F(RightBackup, NeverBecomesPlainByOmission) {
 TEST_F(RightBackup, IsLeftToAPersonAfterTheMachineWentBack) {
     put_keys(cluster, 0, 2);
     cluster.stop_all();
-    ASSERT_EQ(run({"cp", "-a", cluster.layout().root(), dir / "image"}).status, 0);
+    ASSERT_EQ(run({"cp", "-a", cluster.layout().home(), dir / "image"}).status, 0);
     up({});
     put_keys(cluster, 2, 9);
     snapshot(cluster);
     lose_machine();
-    ASSERT_EQ(run({"cp", "-aT", dir / "image", cluster.layout().root()}).status, 0);
+    ASSERT_EQ(run({"cp", "-aT", dir / "image", cluster.layout().home()}).status, 0);
     up({});
     const std::string later = snapshot(cluster, {"--keep", "last=1"})["name"];
     const Ran stopped = plan();

@@ -36,7 +36,7 @@ TEST_F(RollingRestart, KeepsEachSettingForLaterStarts) {
 
 TEST_F(RollingRestart, IsNotBegunForWhatIsWrongOrNeedsNone) {
     form_of(1);
-    for (const char* wrong : {"qouta=4GiB", "quota=4", "probe_period=1h", "peers_over=tcp",
+    for (const char* wrong : {"qouta=4GiB", "quota=4", "probe_period=1h",
                               "backup_keep=7d", "etcd_arguments=--no-such-flag", "quota"}) {
         const Ran ran = cluster().command({"set", "snapshot_count=777", wrong});
         EXPECT_EQ(ran.status, 2) << wrong;

@@ -288,7 +288,7 @@ TEST_F(LongSalvage, GoesOnWhenItsCommandIsKilled) {
     after_power_cut([&](int replica) { lose_log(replica); });
     const std::string token = plan()["plan_id"];
     Process apply({quorate_binary(), "recover", "apply", "--approve", token, "--dir",
-                   cluster->layout().root()},
+                   cluster->layout().home()},
                   dir / "apply.log");
     cluster->await("the request", [&] { return cluster->record().operation.has_value(); });
     apply.kill();
@@ -339,7 +339,7 @@ TEST_F(LongSalvage, ThePluginReadsEachPodAndUploadsTheBestSource) {
         turn_back_database(replica);
         if (replica != 1) lose_log(replica);
     });
-    const fs::path home = cluster->layout().root();
+    const fs::path home = cluster->layout().home();
     disk::write_bytes(dir / "kubectl", "#!/bin/sh\nexec python3 " QUORATE_E2E_SUPPORT
                                        "/kubectl_on_one_machine.py '" +
                                            quorate_binary() + "' '" + home.string() + "' \"$@\"\n");

@@ -23,7 +23,7 @@ struct Scaling : Lifecycle {
 struct LongScaling : Scaling {};
 
 TEST_F(Scaling, GrowsByLearnersFromOneToFiveAndShrinksAgain) {
-    form({.replicas = 1, .policy = "parallel", .set = {}}, 5);
+    form({.replicas = 1, .set = {}}, 5);
     scale_and_await(3);
     scale_and_await(5);
     scale_and_await(3);
@@ -33,7 +33,7 @@ TEST_F(Scaling, GrowsByLearnersFromOneToFiveAndShrinksAgain) {
 // hcloud-k8s/terraform-hcloud-kubernetes#330: an interrupted join leaves a learner that belongs to
 // no replica of the cluster.
 TEST_F(Scaling, ALearnerOfNoReplicaIsRemovedAndCostsNoReplicaItsData) {
-    form({.replicas = 1, .policy = "parallel", .set = {}}, 3);
+    form({.replicas = 1, .set = {}}, 3);
     const std::string id = cluster().member_id(0);
     cluster().await("a learner of no replica", [&] {
         return std::holds_alternative<etcd::Added>(
@@ -64,8 +64,8 @@ TEST_F(Scaling, AVoterOfNoReplicaThatNeverStartsIsRemoved) {
     expect_no_rebuild();
 }
 
-TEST_F(LongScaling, GrowsAndShrinksInOrder) {
-    form({.replicas = 1, .policy = "ordered", .set = {}}, 3);
+TEST_F(LongScaling, GrowsAndShrinksOneByOne) {
+    form({.replicas = 1, .set = {}}, 3);
     scale_and_await(3);
     scale_and_await(2);
     scale_and_await(1);
@@ -73,32 +73,32 @@ TEST_F(LongScaling, GrowsAndShrinksInOrder) {
 }
 
 TEST_F(LongScaling, SevenMembersShrinkToOneOneByOne) {
-    form({.replicas = 7, .policy = "parallel", .set = {}});
+    form({.replicas = 7, .set = {}});
     for (const int replicas : {5, 3, 1})
         scale_and_await(replicas);
     expect_no_rebuild();
 }
 
 TEST_F(LongScaling, FiveToSevenGrows) {
-    form({.replicas = 5, .policy = "parallel", .set = {}}, 7);
+    form({.replicas = 5, .set = {}}, 7);
     scale_and_await(7);
     expect_no_rebuild();
 }
 
-TEST_F(Scaling, ThreeToOneInOneStepUnderOrderedReady) {
-    form({.replicas = 3, .policy = "ordered", .set = {}});
+TEST_F(Scaling, ThreeToOneInOneStep) {
+    form({.replicas = 3, .set = {}});
     scale_and_await(1);
     expect_no_rebuild();
 }
 
 TEST_F(LongScaling, FiveToOneInOneStep) {
-    form({.replicas = 5, .policy = "parallel", .set = {}});
+    form({.replicas = 5, .set = {}});
     scale_and_await(1);
     expect_no_rebuild();
 }
 
 TEST_F(Scaling, TwoToOneInOneStepAlsoWhenTheOneThatGoesLeads) {
-    form({.replicas = 2, .policy = "parallel", .set = {}});
+    form({.replicas = 2, .set = {}});
     const MemberId heir{std::stoull(cluster().member_id(1), nullptr, 16)};
     // Raft gives up a transfer that takes longer than an election timeout.
     cluster().await("replica 1 to lead", [&] {
@@ -115,28 +115,30 @@ TEST_F(Scaling, RetainedVolumesAreSetAsideAndNeverJoinAgain) {
     const auto ids = cluster().member_ids(3);
     scale_and_await(1);
     EXPECT_EQ(cluster().member_id(1), "");
-    EXPECT_TRUE(std::filesystem::exists(cluster().volume(2))) << "volumes survive their replica";
+    cluster().await("the data of the removed servers in the list", [&] {
+        const std::string listed = cluster().command({"set-aside", "list"}).err;
+        return listed.find("server-1/set-aside") != listed.npos &&
+               listed.find("server-2/set-aside") != listed.npos;
+    });
     scale_and_await(3);
     expect_no_rebuild();
     EXPECT_EQ(cluster().member_id(0), ids[0]);
     for (const int ordinal : {1, 2}) {
         EXPECT_NE(cluster().member_id(ordinal), ids[static_cast<std::size_t>(ordinal)]);
-        EXPECT_EQ(cluster().set_aside(ordinal).size(), 1U) << ordinal;
+        const std::filesystem::directory_iterator kept(cluster().server(ordinal).root() / "set-aside");
+        EXPECT_TRUE(std::filesystem::exists(kept->path() / cluster().volume(ordinal).filename() / "etcd/member"));
     }
 }
 
 TEST_F(Scaling, WhatCannotBeReadChangesNothingAndIsReportedUntilItIsMended) {
     const auto ids = form().member_ids(3);
-    const std::filesystem::path file = cluster().layout().desired();
-    std::ofstream(file) << R"({"replicas": "many"})";
+    const std::filesystem::path file = cluster().layout().replica_count();
+    std::ofstream(file) << "many";
     const Ran printed = cluster().command({"status"});
     EXPECT_NE(printed.err.find(file.string()), std::string::npos) << printed.err;
-    const Ran refused = cluster().command({"scale", "1"});
-    EXPECT_EQ(refused.status, 1);
-    EXPECT_NE(refused.err.find("field replicas"), std::string::npos) << refused.err;
     EXPECT_EQ(cluster().member_ids(3), ids);
     EXPECT_TRUE(writer().goes_on());
-    std::ofstream(file) << R"({"policy":"parallel","replicas":1})";
+    cluster().scale(1);
     cluster().await_steady(1);
     EXPECT_EQ(cluster().command({"status"}).err, "");
 }
@@ -147,7 +149,7 @@ TEST_F(Scaling, ZeroPausesAndNothingIsRemoved) {
     writer().stop();
     cluster().scale(0);
     cluster().await("the end of every etcd", [&] {
-        return processes_about("--data-dir=" + cluster().layout().root().string()).empty();
+        return processes_about("--data-dir=" + cluster().layout().home().string()).empty();
     });
     EXPECT_EQ(cluster().record().replicas.size(), 3U);
     cluster().scale(3);
@@ -159,7 +161,6 @@ TEST_F(Scaling, ZeroPausesAndNothingIsRemoved) {
 
 TEST_F(Scaling, AStuckLearnerDoesNotBlockAnotherOne) {
     form({.replicas = 3,
-          .policy = "parallel",
           .set = {"learner_stuck_after=30s", "unresponsive_after=30s"}},
          5);
     cluster().scale(5);
@@ -173,10 +174,9 @@ TEST_F(Scaling, AStuckLearnerDoesNotBlockAnotherOne) {
         if (list == nullptr) return false;
         for (const ListedMember& member : list->members) {
             if (!member.learner) continue;
-            const int port =
-                std::stoi(member.peer_urls.at(0).substr(member.peer_urls.at(0).rfind(':') + 1));
             for (const int ordinal : {3, 4})
-                if (cluster().client_port(ordinal) + 1 == port) stuck = ordinal;
+                if (member.peer_urls.at(0).find(Cluster::host(ordinal)) != std::string::npos)
+                    stuck = ordinal;
         }
         return stuck >= 0;
     };

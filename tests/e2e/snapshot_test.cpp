@@ -82,7 +82,7 @@ class Snapshots : public Lifecycle, public testing::WithParamInterface<const cha
 struct SnapshotsOfOneRelease : Snapshots {};
 
 TEST_P(Snapshots, AreRestoredByEtcdsOwnTools) {
-    form({.replicas = 3, .policy = "parallel", .set = {}, .etcd = GetParam()});
+    form({.replicas = 3, .set = {}, .etcd = GetParam()});
     cluster_etcd = cluster().etcd();
     for (int i = 0; i < 50; ++i)
         cluster().put("key" + std::to_string(i), "value" + std::to_string(i));
@@ -119,7 +119,7 @@ TEST_P(Snapshots, AreRestoredByEtcdsOwnTools) {
 }
 
 TEST_P(SnapshotsOfOneRelease, HoldNothingThatWasDeleted) {
-    form({.replicas = 1, .policy = "parallel", .set = {}, .etcd = GetParam()});
+    form({.replicas = 1, .set = {}, .etcd = GetParam()});
     write_and_delete_secrets();
     const fs::path plain = dir / "plain.db";
     const auto saved = cluster().serving_client()->snapshot(plain, seconds(30));
@@ -129,7 +129,7 @@ TEST_P(SnapshotsOfOneRelease, HoldNothingThatWasDeleted) {
 }
 
 TEST_P(Snapshots, OfFilesNeedNoUserOfEtcd) {
-    form({.replicas = 1, .policy = "parallel", .set = {}, .etcd = GetParam()});
+    form({.replicas = 1, .set = {}, .etcd = GetParam()});
     cluster_etcd = cluster().etcd();
     stop_writing_and_settle(1);
     for (const char* words : {"put last value", "user add root --new-user-password=pw",
@@ -168,7 +168,7 @@ INSTANTIATE_TEST_SUITE_P(Etcd, Snapshots, testing::Values("3.4", "3.5", "3.6", "
 
 // All volumes are lost, and nothing but the snapshot is left.
 TEST_P(SnapshotsOfOneRelease, BringBackAClusterThatLostAllItsVolumes) {
-    form({.replicas = 3, .policy = "parallel", .set = {}, .etcd = GetParam()});
+    form({.replicas = 3, .set = {}, .etcd = GetParam()});
     stop_writing_and_settle(3);
     cluster().put("kept", "value");
     const auto made = create()["revision"].get<std::int64_t>();
@@ -194,9 +194,9 @@ TEST_P(SnapshotsOfOneRelease, BringBackAClusterThatLostAllItsVolumes) {
 
 // Every write that was acknowledged before the last change in the store comes back.
 TEST_P(SnapshotsOfOneRelease, AreFollowedByEveryChange) {
-    form({.replicas = 3, .policy = "parallel", .set = {}, .etcd = GetParam()});
+    form({.replicas = 3, .set = {}, .etcd = GetParam()});
     const test::Process follower(
-        {quorate_binary(), "backup", "follow", store, "--dir", cluster().layout().root()},
+        {quorate_binary(), "backup", "follow", store, "--dir", cluster().layout().home()},
         dir / "follow.log");
     cluster().await("the first snapshot", [&] {
         return text_of(dir / "follow.log").find("all later changes") != std::string::npos;
@@ -219,7 +219,7 @@ TEST_P(SnapshotsOfOneRelease, AreFollowedByEveryChange) {
 
 // vCluster with a store that is no embedded etcd writes a file for each key.
 TEST_P(SnapshotsOfOneRelease, CanBeArchivesOfKeys) {
-    form({.replicas = 1, .policy = "parallel", .set = {}, .etcd = GetParam()});
+    form({.replicas = 1, .set = {}, .etcd = GetParam()});
     stop_writing_and_settle(1);
     const fs::path plain = dir / "plain.db";
     EXPECT_TRUE(
@@ -255,17 +255,16 @@ with tarfile.open(sys.argv[2], "w:gz") as archive:
 
 // `up --from` was killed while it read the snapshot. No empty cluster begins instead.
 TEST_P(SnapshotsOfOneRelease, AreBegunWithAgainAfterAKill) {
-    form({.replicas = 1, .policy = "parallel", .set = {}, .etcd = GetParam()});
+    form({.replicas = 1, .set = {}, .etcd = GetParam()});
     stop_writing_and_settle(1);
     const fs::path plain = dir / "plain.db";
     EXPECT_TRUE(
         std::holds_alternative<Bytes>(cluster().serving_client()->snapshot(plain, seconds(30))));
     cluster().stop_all();
-    fs::remove(cluster().layout().record());
     fs::remove_all(cluster().volume(0));
     fs::create_directory(cluster().layout().cluster() / "beginning");
     const Ran without =
-        run({quorate_binary(), "up", "--detach", "--dir", cluster().layout().root()});
+        run({quorate_binary(), "up", "--detach", "--dir", cluster().layout().home()});
     EXPECT_EQ(without.status, 2);
     EXPECT_NE(without.err.find("--from"), std::string::npos) << without.err;
     cluster().start({"--from", plain});
@@ -276,7 +275,7 @@ TEST_P(SnapshotsOfOneRelease, AreBegunWithAgainAfterAKill) {
 
 // Two of three are lost for good, so no member serves. What the third one has is in its log.
 TEST_P(SnapshotsOfOneRelease, AreTakenFromTheFilesOfAMemberThatDoesNotRun) {
-    form({.replicas = 3, .policy = "parallel", .set = {}, .etcd = GetParam()});
+    form({.replicas = 3, .set = {}, .etcd = GetParam()});
     cluster_etcd = cluster().etcd();
     stop_writing_and_settle(3);
     const Revision last = cluster().put("last", "value");
@@ -302,7 +301,7 @@ TEST_P(SnapshotsOfOneRelease, AreTakenFromTheFilesOfAMemberThatDoesNotRun) {
 // Age and zstd are enough to read it, and the key is needed.
 TEST_P(SnapshotsOfOneRelease, AreEncryptedToPublicKeys) {
     if (run({"age", "--version"}).status != 0) GTEST_SKIP() << "age is not installed";
-    form({.replicas = 1, .policy = "parallel", .set = {}, .etcd = GetParam()});
+    form({.replicas = 1, .set = {}, .etcd = GetParam()});
     stop_writing_and_settle(1);
     cluster().put("kept", secret(0));
     const std::string identity = dir / "key.txt";
@@ -331,7 +330,7 @@ TEST_P(SnapshotsOfOneRelease, AreEncryptedToPublicKeys) {
 }
 
 TEST_P(SnapshotsOfOneRelease, AreFoundWhereverAByteChanged) {
-    form({.replicas = 1, .policy = "parallel", .set = {}, .etcd = GetParam()});
+    form({.replicas = 1, .set = {}, .etcd = GetParam()});
     cluster_etcd = cluster().etcd();
     const nlohmann::json made = create();
     const fs::path object = store / (made["name"].get<std::string>() + ".db.zst");
@@ -360,7 +359,7 @@ TEST_P(SnapshotsOfOneRelease, AreFoundWhereverAByteChanged) {
 // This machine is the pod: in place of kubectl, a script runs here what it should run there.
 TEST_P(SnapshotsOfOneRelease, AreKeptOnAVolumeOfAPod) {
     if (!test::Mount::possible()) GTEST_SKIP() << test::Mount::not_possible;
-    form({.replicas = 1, .policy = "parallel", .set = {}, .etcd = GetParam()});
+    form({.replicas = 1, .set = {}, .etcd = GetParam()});
     stop_writing_and_settle(1);
     cluster().put("kept", "value");
     const test::Mount volume(dir / "backups", "size=50m");
@@ -388,7 +387,7 @@ esac
             words.begin(),
             {"env", "KUBECTL=" + (dir / "kubectl").string(), "PROGRAM=" + quorate_binary(),
              "PATH=" + cluster().etcd().parent_path().string() + ":/usr/bin:/bin",
-             "MEMBER=--endpoint https://127.0.0.1:" + std::to_string(cluster().client_port(0)) +
+             "MEMBER=--endpoint https://127.0.0.1:" + std::to_string(cluster().ports().client) +
                  " --cert-dir " + cluster().layout().pki().string(),
              dir / "kubectl-quorate", "snapshot"});
         return run(words);

@@ -17,7 +17,6 @@ struct Space : Lifecycle {
 
     Cluster::Options small_quota() {
         return {.replicas = 3,
-                .policy = "parallel",
                 .set = {"etcd_arguments=--quota-backend-bytes=16777216", "heartbeat_period=1s",
                         "compaction=off"}};
     }

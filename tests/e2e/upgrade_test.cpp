@@ -24,7 +24,7 @@ struct Upgrade : Lifecycle {
     }
 
     Cluster& form_with(const std::string& release, std::vector<std::string> set = {}) {
-        return form({.replicas = 3, .policy = "parallel", .set = std::move(set), .etcd = release});
+        return form({.replicas = 3, .set = std::move(set), .etcd = release});
     }
     Ran upgrade(const std::string& release, std::vector<std::string> more = {}) {
         std::vector<std::string> words = {"upgrade", "--etcd", etcd_release(release)->etcd,
@@ -67,7 +67,7 @@ struct Upgrade : Lifecycle {
     std::string cluster_version() {
         const std::filesystem::path pki = cluster().layout().pki();
         const auto answer = http::fetch(
-            {.url = "https://127.0.0.1:" + std::to_string(cluster().client_port(0)) + "/version",
+            {.url = cluster().client_url(0) + "/version",
              .tls = http::ClientFiles{pki / "ca.crt", pki / "client.crt", pki / "client.key"}},
             seconds(5));
         const auto body = nlohmann::json::parse(answer ? answer->body : "", nullptr, false);
@@ -121,7 +121,7 @@ TEST_F(Upgrade, OneCommandGoesFrom34To37AndLosesNothing) {
 // A single write after the last change of members would hide this
 // (core/rules/membership_repair.hpp).
 TEST_F(Upgrade, AnIdleClusterLeaves34WithNoMemberMarkedAsRemoved) {
-    Cluster idle({.replicas = 3, .policy = "parallel", .set = {}, .etcd = etcd_3_4});
+    Cluster idle({.replicas = 3, .set = {}, .etcd = etcd_3_4});
     idle.stop_all();
     idle.use_etcd(etcd_3_5);
     idle.start();
@@ -193,7 +193,7 @@ TEST_F(Upgrade, NoRestartBeginsOnTheStorageVersionOfACancelledDowngrade) {
     const TempDir scratch;
     Process command;
     command.start({quorate_binary(), "upgrade", "--etcd", etcd_release(etcd_3_5)->etcd, "--dir",
-                   cluster().layout().root()},
+                   cluster().layout().home()},
                   scratch / "upgrade.log");
     std::string at_first;
     cluster().await("the rolling restart", [&] {

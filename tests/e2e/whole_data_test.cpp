@@ -82,7 +82,7 @@ struct WholeData : testing::Test {
     const fs::path data = dir / "data";
     const fs::path saved = dir / "saved.db";
     const std::string url = "http://127.0.0.1:" + std::to_string(free_port());
-    Cluster cluster{{.replicas = 1, .policy = "parallel", .set = {}}};
+    Cluster cluster{{.replicas = 1, .set = {}}};
     Process old;
 };
 

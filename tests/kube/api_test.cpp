@@ -204,6 +204,29 @@ TEST_F(Api, TheRecordIsPutBackToAnOlderState) {
     expect_untouched(ids);
 }
 
+// Every program with the right to update ConfigMaps can do this. Each of these entries alone would
+// stop an etcd, or have its data set aside.
+TEST_F(Api, TheRecordIsForged) {
+    form();
+    const Words ids = cluster().member_ids(3);
+    const auto stored = [&] {
+        return Json::parse(cluster().must_kubectl(
+            {"get", "configmap", "q-record", "--output", "jsonpath={.data.record\\.json}"}));
+    };
+    for (const Json& forgery : {Json{{"nonce", "77"}, {"nonce_next", "0"}},
+                                Json{{"claim", "expelled"}}, Json{{"member_id", "1"}}}) {
+        Json record = stored();
+        record.update({{"revision", "18446744073709551615"}, {"lineage", "forged"}});
+        for (Json& entry : record["replicas"])
+            entry.update(forgery);
+        const Json patch = {{"data", {{"record.json", record.dump()}}}};
+        cluster().must_kubectl(
+            {"patch", "configmap", "q-record", "--type=merge", "--patch", patch.dump()});
+        cluster().await("the agents' record", [&] { return stored()["lineage"] != "forged"; });
+    }
+    expect_untouched(ids);
+}
+
 TEST_F(Api, RightsAreTakenAndGivenBack) {
     form();
     const std::string id = cluster().member_id(2);

@@ -17,13 +17,13 @@
 
 namespace quorate::test {
 
-inline bool port_is_unused(std::uint16_t port) {
+inline bool port_is_unused(std::uint16_t port, in_addr_t host = INADDR_LOOPBACK) {
     const int handle = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     const int reuse = 1;  // connections in TIME_WAIT do not count
     ::setsockopt(handle, SOL_SOCKET, SO_REUSEADDR, &reuse, sizeof reuse);
     sockaddr_in address{};
     address.sin_family = AF_INET;
-    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    address.sin_addr.s_addr = htonl(host);
     address.sin_port = htons(port);
     const bool bound = ::bind(handle, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0;
     ::close(handle);

@@ -282,6 +282,9 @@ class Program {
                 successor != guide_.successors.end() &&
                 std::ranges::count(names, successor->second) > 0)
                 return "unknown option " + word + "; it is now " + successor->second;
+            if (const auto removed = guide_.removed.find(listed.path + " " + word);
+                removed != guide_.removed.end())
+                return word + " is gone: " + removed->second;
             const std::string meant = near_word(word, names);
             return "unknown option " + word + (meant.empty() ? "" : "; you may mean " + meant);
         }

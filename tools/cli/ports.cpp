@@ -19,7 +19,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-bool taken(std::uint16_t port) {
+bool taken(const std::string& host, std::uint16_t port) {
     const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     if (fd < 0) return false;
     const int one = 1;
@@ -27,7 +27,7 @@ bool taken(std::uint16_t port) {
     sockaddr_in address{};
     address.sin_family = AF_INET;
     address.sin_port = htons(port);
-    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    ::inet_pton(AF_INET, host.c_str(), &address.sin_addr);
     const bool bound =
         ::bind(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0 &&
         ::listen(fd, 1) == 0;
@@ -94,8 +94,8 @@ std::optional<std::string> process_with_claim(const std::string& name) {
 
 }  // namespace
 
-std::optional<PortHolder> holder_of_port(std::uint16_t port) {
-    if (!taken(port)) return std::nullopt;
+std::optional<PortHolder> holder_of_port(std::uint16_t port, const std::string& host) {
+    if (!taken(host, port)) return std::nullopt;
     PortUsers users;
     add_inodes("/proc/net/tcp", port, users);
     add_inodes("/proc/net/tcp6", port, users);
@@ -111,18 +111,18 @@ PortClaims::~PortClaims() {
         ::close(fd);
 }
 
-std::optional<PortHolder> PortClaims::claim(std::uint16_t port) {
-    const std::string name = "quorate-port-" + std::to_string(port);
+std::optional<PortHolder> PortClaims::claim(const std::string& host, std::uint16_t port) {
+    const std::string name = "quorate-port-" + host + ":" + std::to_string(port);
     sockaddr_un address{};
     address.sun_family = AF_UNIX;
     name.copy(address.sun_path + 1, name.size());
     const auto size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + 1 + name.size());
     const int fd = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    if (fd < 0) return holder_of_port(port);
+    if (fd < 0) return holder_of_port(port, host);
     sockets_.push_back(fd);
     if (::bind(fd, reinterpret_cast<const sockaddr*>(&address), size) != 0 && errno == EADDRINUSE)
         return PortHolder{process_with_claim(name).value_or("another quorate up")};
-    return holder_of_port(port);
+    return holder_of_port(port, host);
 }
 
 }  // namespace quorate::cli

@@ -1,4 +1,4 @@
-// Checks whether a TCP port of 127.0.0.1 is free, and finds the process that uses it.
+// Checks whether a TCP port of a loopback address is free, and finds the process that uses it.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +14,7 @@ struct PortHolder {
 };
 
 // nullopt: the port is free.
-std::optional<PortHolder> holder_of_port(std::uint16_t port);
+std::optional<PortHolder> holder_of_port(std::uint16_t port, const std::string& host = "127.0.0.1");
 
 // A port stays free between its check and the start of etcd, so two clusters could both pass the
 // check. A claim excludes the second one. It is an abstract unix socket: like a port, it belongs to
@@ -27,7 +27,7 @@ class PortClaims {
     ~PortClaims();
 
     // nullopt: the port is free, and claimed while this object exists.
-    std::optional<PortHolder> claim(std::uint16_t port);
+    std::optional<PortHolder> claim(const std::string& host, std::uint16_t port);
 
   private:
     std::vector<int> sockets_;

@@ -27,6 +27,8 @@ struct Guide {
     std::vector<std::string> common_options = {};  // the reference describes them once
     // Options that were renamed, and their names now. Only a verb with the new one suggests it.
     std::map<std::string, std::string> successors = {};
+    // Options without a successor, as "up --policy", and what to do instead.
+    std::map<std::string, std::string> removed = {};
 };
 
 struct OptionSyntax {

@@ -88,7 +88,8 @@ Guide guide_to_quorate() {
             {"wait --for", awaited_states}, {"set SETTINGS", settings()}, {"up --set", settings()},
             {"upgrade --etcd", releases}, {"up --etcd", releases}},
         .common_options = {"--dir"},
-        .successors = renamed_options};
+        .successors = renamed_options,
+        .removed = {{"up --policy", "all servers start at once; for a StatefulSet, see kubectl quorate policy"}}};
 }
 
 Guide guide_to_plugin() {

@@ -39,7 +39,7 @@ bool is_anothers_and_stopped(const std::filesystem::path& dir) {
     const auto owner = other_owner_of(dir);
     if (!owner || ::geteuid() != 0) return false;
     ::setfsuid(*owner);
-    const bool runs = running_up(machine::Layout(dir)).has_value();
+    const bool runs = running_up(machine::layout_at(dir)).has_value();
     ::setfsuid(0);
     return !runs;
 }
@@ -58,7 +58,8 @@ std::string find_default_dir() {
 std::string etcd_without_agents(const machine::Layout& layout) {
     std::vector<Ordinal> replicas;
     for (Ordinal i{0}; i.value < limits::replicas_max; ++i.value)
-        if (!is_held(layout.agent_lock(i)) && process::running_process(layout.etcd_pid(i)))
+        if (const machine::Layout server = layout.of_replica(i);
+            !is_held(server.agent_lock(i)) && process::running_process(server.etcd_pid(i)))
             replicas.push_back(i);
     if (replicas.empty()) return {};
     return "etcd still runs without agents (" + named(replicas) +
@@ -99,15 +100,16 @@ Result<void> must_own(const machine::Layout& layout) {
     if (is_installed(layout) && other_owner_of(layout.root()) && ::geteuid() != 0)
         return bad_input("belongs to the service; run this command with sudo", layout.root());
     const std::string take_over =
-        "sudo chown -R " + std::to_string(::geteuid()) + " " + as_word(layout.root().string());
+        "sudo chown -R " + std::to_string(::geteuid()) + " " + as_word(layout.home().string());
     const auto owner = other_owner_of(layout.cluster());
     if (owner && *owner != owner_of_new_files(layout.cluster()))
         return bad_input("belongs to another user; run this command with sudo -u '#" +
                              std::to_string(*owner) +
                              "', or stop the cluster and take ownership: " + take_over,
-                         layout.root());
+                         layout.home());
     // Not the volumes: their agents report them, and one volume must not keep the cluster down.
-    std::vector<std::filesystem::path> shared{layout.root(), layout.pki()};
+    std::vector<std::filesystem::path> shared{layout.home(), layout.root(), layout.pki(),
+                                              layout.replica_count(), layout.up_lock()};
     std::error_code error;
     for (const auto& folder : {layout.cluster(), layout.pki()})
         for (const auto& entry : std::filesystem::directory_iterator(folder, error))
@@ -131,13 +133,14 @@ Result<void> must_be_home(const machine::Layout& layout) {
                          layout.root());
     if (awaits_rejoining(layout))
         return failure_of(FailureCause::input, not_rejoined(layout).value());
-    if (!std::filesystem::exists(layout.setup(), error) && !is_pod(layout))
+    QUORATE_TRY(must_not_be_of_earlier_up(layout));
+    if (!std::filesystem::exists(layout.setup(), error) && !has_server(layout) && !is_pod(layout))
         return bad_input(
             "no Quorate cluster found; create one with quorate up" + in_dir(layout) +
                 " (from a backup: add --from STORE), or specify another directory with --dir" +
                 (installed_dir().empty() ? "; for an etcd that systemd runs, see quorate adopt plan"
                                          : hint_at_server(layout)),
-            layout.root());
+            layout.home());
     return {};
 }
 
@@ -145,17 +148,19 @@ Result<void> must_have_joined(const machine::Layout& layout) {
     return with_cause_by_kind(FailureCause::input, FailureCause::unreachable, must_be_home(layout));
 }
 
-Result<pid_t> must_run(const machine::Layout& layout) {
+Result<void> must_run(const machine::Layout& layout) {
+    // `up` starts a server again that has ended, also one that has lost its directory.
+    if (layout.is_of_up() && running_up(layout)) return {};
     QUORATE_TRY(must_have_joined(layout));
-    if (const auto pid = running_up(layout)) return *pid;
+    if (running_server(layout)) return {};
     const std::string up = start_command(layout);
     if (const std::string state = etcd_without_agents(layout); !state.empty())
         return is_down(state + "; start the agents with " + up +
                            ", or stop etcd with quorate down" + in_dir(layout),
-                       layout.root());
-    return is_down(std::string(is_server(layout) ? "this server" : "the cluster") +
-                       " is not running; start it with " + up + hint_at_server(layout),
-                   layout.root());
+                       layout.home());
+    return is_down(
+        subject_of(layout) + " is not running; start it with " + up + hint_at_server(layout),
+        layout.home());
 }
 
 Result<void> must_not_be_in_a_pod(const machine::Layout& layout, const std::string& instead) {
@@ -164,7 +169,13 @@ Result<void> must_not_be_in_a_pod(const machine::Layout& layout, const std::stri
 }
 
 Result<void> must_be_a_server(const machine::Layout& layout) {
-    if (is_server(layout)) return {};
+    if (layout.is_of_up())
+        return bad_input(
+            "is run by quorate up, on this machine alone; to change its servers, run "
+            "quorate scale N" +
+                in_dir(layout),
+            layout.home());
+    if (has_server(layout)) return {};
     if (awaits_rejoining(layout))
         return failure_of(FailureCause::input, not_rejoined(layout).value());
     const std::string hint = hint_at_server(layout);
@@ -173,12 +184,27 @@ Result<void> must_be_a_server(const machine::Layout& layout) {
         layout.root());
 }
 
-Result<void> must_not_be_a_server(const machine::Layout& layout, const std::string& instead) {
-    if (awaits_rejoining(layout))
-        return bad_input(not_rejoined(layout).value().what, layout.root());
-    if (is_server(layout))
-        return bad_input("is the directory of a server; " + instead, layout.root());
-    return {};
+std::string steps_to_new_directory(const machine::Layout& layout) {
+    std::filesystem::path volume;
+    for (Ordinal replica{limits::replicas_max}; replica.value-- > 0;)
+        if (const auto one = layout.of_replica(replica).replica(replica);
+            volume.empty() || present(one / "etcd" / "member"))
+            volume = one;
+    const std::string store = as_word(layout.home().string() + "-snapshot");
+    return "mkdir " + store + " && quorate snapshot create " + store + " --data " +
+           as_word(volume) + " && quorate up --dir " + as_word(layout.home().string() + "-new") +
+           " --from " + store;
+}
+
+Result<void> must_not_be_of_earlier_up(const machine::Layout& layout) {
+    // Only that `up` kept the lease in a file.
+    std::error_code unreadable;
+    if (!std::filesystem::exists(layout.cluster() / "lease.json", unreadable)) return {};
+    return bad_input(
+        "was written by an earlier quorate up, and stays as it is; to go on with its "
+        "data, run: quorate down" +
+            in_dir(layout) + " && " + steps_to_new_directory(layout),
+        layout.home());
 }
 
 Result<void> must_not_be_adopted(const machine::Layout& layout) {
@@ -191,10 +217,14 @@ Result<void> must_not_be_adopted(const machine::Layout& layout) {
         layout.root());
 }
 
+std::string subject_of(const machine::Layout& layout) {
+    return layout.is_of_up() ? "the cluster" : "this server";
+}
+
 std::string start_command(const machine::Layout& layout) {
     if (const auto adopted = agent::read_owners_etcd(layout); adopted && *adopted)
         return "systemctl start " + (*adopted)->start().unit;
-    if (!is_server(layout)) return "quorate up" + in_dir(layout);
+    if (layout.is_of_up()) return "quorate up" + in_dir(layout);
     return is_installed(layout) ? "systemctl start quorate" : "quorate server" + in_dir(layout);
 }
 

@@ -14,6 +14,7 @@ namespace quorate::cli {
 
 using machine::home_at;
 using machine::is_held;
+using machine::normal_path;
 
 inline constexpr const char* working_dir = "quorate-data";
 // Belongs to root, as the link in it does.
@@ -32,17 +33,19 @@ std::string default_dir();
 Result<void> must_be_home(const machine::Layout& layout);
 // The same for a command that needs the server: one that has yet to join again is unreachable.
 Result<void> must_have_joined(const machine::Layout& layout);
-// ... and unavailable when no `up` runs there.
-Result<pid_t> must_run(const machine::Layout& layout);
+// ... and unavailable when neither its server nor its `up` runs.
+Result<void> must_run(const machine::Layout& layout);
 // For verbs that write to the directory. Its files are private, so what one user writes, root
 // included, locks any other user out. Also refused when that has already happened.
 Result<void> must_own(const machine::Layout& layout);
 // Refused in a pod, where Kubernetes does this: `instead` names the command for it.
 Result<void> must_not_be_in_a_pod(const machine::Layout& layout, const std::string& instead);
-// Refused in any directory but that of a server.
+// Refused in any directory but that of a server which people add and remove themselves.
 Result<void> must_be_a_server(const machine::Layout& layout);
-// Refused in the directory of a server: `instead` names what does this there.
-Result<void> must_not_be_a_server(const machine::Layout& layout, const std::string& instead);
+// Refused, with the way over: `quorate up` wrote the directory before it ran servers.
+Result<void> must_not_be_of_earlier_up(const machine::Layout& layout);
+// The commands that take the data on the volumes here to a new directory.
+std::string steps_to_new_directory(const machine::Layout& layout);
 // Refused in the directory of an adopted member, which its owner's unit runs.
 Result<void> must_not_be_adopted(const machine::Layout& layout);
 
@@ -53,6 +56,8 @@ bool awaits_rejoining(const machine::Layout& layout);
 // Refused: the sandbox of that service keeps it from writing at this absolute path.
 Result<void> check_service_can_write(const machine::Layout& layout, const std::string& path);
 
+// What a person starts and stops here: "this server", or "the cluster" under `up`.
+std::string subject_of(const machine::Layout& layout);
 // What a person types to start the agents of this directory.
 std::string start_command(const machine::Layout& layout);
 

@@ -45,7 +45,7 @@ std::vector<std::string> keys_of(const json& mapping) {
     return keys;
 }
 
-// Settings of `quorate up` that have no meaning in a pod, or are set elsewhere in this file.
+// Settings of servers that have no meaning in a pod, or are set elsewhere in this file.
 struct Elsewhere {
     std::string_view key;
     std::string_view instead;
@@ -56,7 +56,6 @@ constexpr Elsewhere settings_elsewhere[] = {
     {"election_timeout_max", "only servers raise their election timeout"},
     {"etcd_arguments", "set controlPlane.backingStore.etcd.embedded.extraArgs instead"},
     {"quota", "it follows from the size of the volume, or from --quota-backend-bytes in extraArgs"},
-    {"peers_over", "agents in pods always use tcp; remove this setting"},
     {"grace_period", "the pod's terminationGracePeriodSeconds sets this; remove this setting"},
     {"backup_store", "use quorate.backup.store, with continuous: true"},
     {"backup_schedule", "use quorate.backup.schedule"},

@@ -245,7 +245,7 @@ Result<BackupPlan> plan_backup(const Layout& layout, const BackupChange& change,
             return refused("needs a store, such as s3://bucket/prefix or file:///path", "backup");
         const bool is_other_store = settings.store != before.settings.store;
         plan.is_other_store = is_other_store;
-        const std::string home = (layout.root() / "").string(), store = settings.store + "/";
+        const std::string home = (layout.home() / "").string(), store = settings.store + "/";
         if (is_other_store && (store.starts_with(home) || store.starts_with("file://" + home)))
             warn(settings.store +
                  " is inside the cluster's directory, and would be lost with it; choose a store on "

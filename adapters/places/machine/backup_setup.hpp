@@ -1,6 +1,5 @@
-// The backup of a cluster on one machine, as `quorate up` and `quorate backup` change it. Its
-// settings and credentials lie in D/backup, apart from the files of one `up`, so they outlast a
-// restart, a restore and the loss of D/cluster.
+// The backup of a cluster of servers, as `quorate backup` and `quorate up` change it. Each server D
+// has a copy of its settings and credentials in D/backup.
 //
 //     const auto plan = plan_backup(layout, {.enabled = true, .store = "s3://backups/a"}, warn);
 //     if (plan) return save_backup(layout, *plan);

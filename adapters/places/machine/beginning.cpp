@@ -9,7 +9,7 @@
 #include "adapters/config/agent_config.hpp"
 #include "adapters/config/quota.hpp"
 #include "adapters/machine/home.hpp"
-#include "adapters/places/machine/setup.hpp"
+#include "adapters/places/machine/generations.hpp"
 #include "adapters/process/etcd_binary.hpp"
 #include "adapters/revisions/content.hpp"
 #include "adapters/revisions/import/kine.hpp"
@@ -21,7 +21,7 @@ namespace quorate::machine {
 namespace {
 
 // It does not name the source: a repeated `up --from` may give another one to the same operation.
-constexpr const char* beginning_title = "restore of the snapshot of quorate up --from";
+constexpr const char* beginning_title = "restore of the data that the cluster begins with";
 
 std::filesystem::path beginning_folder(const Layout& layout) {
     return layout.cluster() / "beginning";
@@ -36,7 +36,7 @@ Result<void> delete_prepared_beginning(const Layout& layout) {
 
 Result<void> check_volumes_are_empty(const Layout& layout) {
     for (std::uint32_t i = 0; i < limits::replicas_max; ++i) {
-        const std::filesystem::path root = layout.replica(Ordinal{i});
+        const std::filesystem::path root = layout.of_replica(Ordinal{i}).replica(Ordinal{i});
         if (present(root) && QUORATE_TRY(disk::examine({root})).shape != DiskShape::empty)
             return refused("already contains data; use another --dir, or move that data away first",
                            root);
@@ -53,13 +53,12 @@ Beginning beginning_in(const Layout& layout) {
     return agent::is_staged(beginning_folder(layout)) ? Beginning::staged : Beginning::incomplete;
 }
 
-Result<agent::RestoreSource> source_for(const Layout& layout, agent::RestoreSource source) {
-    const auto setup = QUORATE_TRY(read_setup(layout.setup()));
-    if (!setup) return refused("is missing; run quorate up", layout.setup());
-    source.etcd = etcd_of(*setup, Ordinal{0});
+Result<agent::RestoreSource> source_for(const Layout& layout, const Setup& setup,
+                                        agent::RestoreSource source) {
+    source.etcd = etcd_of(setup, Ordinal{0});
     const auto adopted = QUORATE_TRY(agent::read_owners_etcd(layout));
-    source.quota = agent::quota_in_force(agent::arguments_in_force(setup->choices, adopted));
-    source.tls = setup->tls;
+    source.quota = agent::quota_in_force(agent::arguments_in_force(setup.choices, adopted));
+    source.tls = setup.tls;
     source.is_adopted = adopted.has_value();
     return source;
 }
@@ -69,9 +68,9 @@ Result<void> announce_beginning(const Layout& layout) {
     return delete_prepared_beginning(layout);
 }
 
-Result<std::string> stage_beginning(const Layout& layout, const agent::RestoreSource& source,
-                                    const Warn& warn) {
-    const agent::RestoreSource completed = QUORATE_TRY(source_for(layout, source));
+Result<std::string> stage_beginning(const Layout& layout, const Setup& setup,
+                                    const agent::RestoreSource& source, const Warn& warn) {
+    const agent::RestoreSource completed = QUORATE_TRY(source_for(layout, setup, source));
     const auto etcd = QUORATE_TRY(process::find_etcd(completed.etcd));
     QUORATE_TRY(agent::restore_tool(etcd.path, etcd.version));
     const disk::Volume volume{layout.replica(Ordinal{0})};
@@ -86,7 +85,8 @@ Result<Revision> stage_kine_beginning(const Layout& layout, const std::filesyste
                 return refused("is in use by " + holder + "; stop that first", database);
         return {};
     };
-    const agent::RestoreSource target = QUORATE_TRY(source_for(layout, {database, ""}));
+    const Setup setup = QUORATE_TRY(kept_setup(layout));
+    const agent::RestoreSource target = QUORATE_TRY(source_for(layout, setup, {database, ""}));
     const auto etcd = QUORATE_TRY(process::find_etcd(target.etcd));
     QUORATE_TRY(agent::restore_tool(etcd.path, etcd.version));
     QUORATE_TRY(check_unused());
@@ -108,8 +108,8 @@ agent::RestoreSpec restore_spec_of(const Layout& layout, Ordinal self) {
     agent::RestoreSpec restore{.program = own_program(), .beginning = beginning_folder(layout)};
     if (self != Ordinal{0} || !present(restore.beginning)) return restore;
     restore.begins_with = beginning_title;
-    // The record may name members that will never report. Here all volumes can be seen, so it is
-    // known that none of them serves.
+    // The record may name members that will never report. A new server has no other volumes, and
+    // those of `quorate up` can all be seen, so it is known that none of them serves.
     if (agent::is_staged(restore.beginning) && check_volumes_are_empty(layout))
         restore.request = Operation{new_operation_id(), Epoch{}, OperationStage::open,
                                     beginning_title,    "",      Restore{self, false, true}};

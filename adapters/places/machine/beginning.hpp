@@ -1,6 +1,7 @@
-// A cluster on one machine that begins with a snapshot (quorate up --from). `up` stages the source
-// in D/cluster/beginning. While that folder exists, no agent founds an empty cluster. Replica 0
-// requests the restore, and deletes the folder when the data is in place.
+// A cluster that begins with a snapshot (--from of `quorate up` and `quorate server`). The command
+// stages the source in cluster/beginning of the first server. While that folder exists, no agent
+// founds an empty cluster. Replica 0 requests the restore, and deletes the folder when the data is
+// in place.
 #pragma once
 
 #include <string>
@@ -9,11 +10,12 @@
 #include "adapters/base/warn.hpp"
 #include "adapters/config/agent_config.hpp"
 #include "adapters/machine/layout.hpp"
+#include "adapters/places/machine/setup.hpp"
 #include "adapters/seed/restore_source.hpp"
 
 namespace quorate::machine {
 
-// Refused: a replica of this directory holds data, which the snapshot would replace.
+// Refused: a replica on this machine holds data, which the snapshot would replace.
 Result<void> check_volumes_are_empty(const Layout& layout);
 
 enum class Beginning {
@@ -25,13 +27,14 @@ enum class Beginning {
 Beginning beginning_in(const Layout& layout);
 
 // With what a fetch must know of the cluster in this directory.
-Result<agent::RestoreSource> source_for(const Layout& layout, agent::RestoreSource source);
+Result<agent::RestoreSource> source_for(const Layout& layout, const Setup& setup,
+                                        agent::RestoreSource source);
 
 // Creates the folder without a source, before `up` writes anything that agents could start with.
 Result<void> announce_beginning(const Layout& layout);
-// After `up` has written its setup. Returns the source's title. No agent may run.
-Result<std::string> stage_beginning(const Layout& layout, const agent::RestoreSource& source,
-                                    const Warn& warn);
+// Returns the source's title. No agent may run.
+Result<std::string> stage_beginning(const Layout& layout, const Setup& setup,
+                                    const agent::RestoreSource& source, const Warn& warn);
 // The same for the SQLite database of a kine, whose revisions are kept. Returns the newest of them.
 // Refused: a process has the database open, and could still write to it.
 Result<Revision> stage_kine_beginning(const Layout& layout, const std::filesystem::path& database);

@@ -62,7 +62,8 @@ Result<Setup> with_change(Setup setup, const SetupChange& change) {
 
 Result<Setup> kept_setup(const Layout& layout) {
     const auto setup = QUORATE_TRY(read_setup(layout.setup()));
-    if (!setup) return refused("is missing; run quorate down, then quorate up", layout.setup());
+    if (!setup)
+        return refused("is missing; restart this server, which writes it again", layout.setup());
     return *setup;
 }
 

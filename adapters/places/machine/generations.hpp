@@ -1,4 +1,4 @@
-// The generations of a cluster on one machine. A command writes what its rolling restart changes to
+// The generations of a cluster of servers. A command writes what its rolling restart changes to
 // cluster/generations/ID/. Agents that start during that rollout apply the change to
 // cluster/setup.json as they read it, and KeepGeneration applies it to the file.
 //

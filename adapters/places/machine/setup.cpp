@@ -13,7 +13,8 @@ constexpr int format = 1;
 
 Result<void> set_all(agent::Choices& choices, const nlohmann::json& settings) {
     for (const auto& [key, value] : settings.items())
-        QUORATE_TRY(agent::set(choices, key, value.get<std::string>()));
+        if (key != "peers_over")  // earlier builds wrote it
+            QUORATE_TRY(agent::set(choices, key, value.get<std::string>()));
     return {};
 }
 
@@ -86,7 +87,8 @@ Result<std::optional<Setup>> read_setup(const std::filesystem::path& file) {
 
 Result<Setup> parse_setup(const std::string& text, const std::filesystem::path& file) {
     const auto damaged = [&file](const std::string& why) {
-        return refused("is damaged (" + why + "); remove the file and run quorate up again", file);
+        return refused("is damaged (" + why + "); restart this server, which writes it again",
+                       file);
     };
     const auto json = json_in(text);
     if (!json.is_object()) return damaged("it is not a JSON object");

@@ -1,5 +1,5 @@
-// cluster/setup.json: what `quorate up` decided for this directory and every agent needs. Only
-// the next `up` and a rolling restart change it (generations.hpp).
+// cluster/setup.json: the settings that all servers of a cluster share. A rolling restart changes
+// them (generations.hpp), and so does `quorate up` before it starts its servers.
 #pragma once
 
 #include <cstdint>
@@ -45,7 +45,7 @@ Result<void> check_quota_fits_disk(const agent::Choices& before, const agent::Ch
 Result<Setup> parse_setup(const std::string& text, const std::filesystem::path& file);
 std::string setup_text(const Setup& setup);
 
-// nullopt: `up` was never called here.
+// nullopt: there is no such file.
 Result<std::optional<Setup>> read_setup(const std::filesystem::path& file);
 Result<void> write_setup(const std::filesystem::path& file, const Setup& setup);
 

@@ -18,7 +18,7 @@ Result<std::filesystem::path> program_in_image(const std::string& name) {
     return program;
 }
 
-Result<std::optional<agent::SideProgramSpec>> control_plane_of(
+Result<std::optional<process::KeptProgram>> control_plane_of(
     const vcluster::Config& configured, const std::filesystem::path& file,
     const std::vector<std::string>& given) {
     if (!given.empty() && !configured.control_plane.empty())
@@ -26,9 +26,10 @@ Result<std::optional<agent::SideProgramSpec>> control_plane_of(
             "quorate.controlPlane.command: a command is also given after --; remove one of the two",
             file);
     const std::vector<std::string>& command = given.empty() ? configured.control_plane : given;
-    if (command.empty()) return std::optional<agent::SideProgramSpec>();
+    if (command.empty()) return std::optional<process::KeptProgram>();
     const auto program = QUORATE_TRY(program_in_image(command.front()));
-    agent::SideProgramSpec spec;
+    process::KeptProgram spec;
+    spec.name = "control plane";
     spec.program = program;
     spec.arguments.assign(command.begin() + 1, command.end());
     spec.grace = configured.choices.control_plane_grace;

@@ -15,9 +15,9 @@ Result<std::filesystem::path> program_in_image(const std::string& name);
 
 // Of the command in `configured`, which was read from `file`, or of the one `given` after "--".
 // nullopt: none is wanted. Refused: there are both. The environment is not set.
-Result<std::optional<agent::SideProgramSpec>> control_plane_of(
-    const vcluster::Config& configured, const std::filesystem::path& file,
-    const std::vector<std::string>& given);
+Result<std::optional<process::KeptProgram>> control_plane_of(const vcluster::Config& configured,
+                                                             const std::filesystem::path& file,
+                                                             const std::vector<std::string>& given);
 
 // How the control plane reaches etcd, and what it may know of this pod, as NAME=value. It gets none
 // of the other variables.

@@ -12,7 +12,9 @@ namespace quorate::pod {
 namespace {
 
 // The ports for clients, peers and metrics are those that users know from etcd.
-constexpr machine::Ports ports{2379, 2380, kube::pod_pages_port, 2382};
+constexpr struct {
+    std::uint16_t client, peer, metrics, agent;
+} ports{2379, 2380, kube::pod_pages_port, 2382};
 
 std::string url_of(const std::string& host, std::uint16_t port) {
     return "https://" + host + ":" + std::to_string(port);
@@ -63,8 +65,8 @@ agent::Paths paths_of(const Pod& pod) {
     paths.etcd_log = kube::pod_etcd_log;
     paths.rebuild_log = paths.etcd_log.parent_path() / "rebuild.log";
     paths.pki = kube::pod_pki_dir;
-    // Only the agent runs here, so it holds the lock that `up` holds on one machine.
-    paths.lock = run.up_lock();
+    // Only the agent runs here, so it holds the lock that a server holds in its directory.
+    paths.lock = run.run_lock();
     paths.etcd_pid = run.etcd_pid(pod.self);
     paths.socket = run.socket(pod.self);
     return paths;
@@ -76,7 +78,7 @@ agent::Network network_of(const Pod& pod) {
         const std::string name = pod.names.statefulset + "-" + std::to_string(i);
         const std::string host = name + "." + pod.service + "." + pod.names.space;
         network.members.push_back({name, url_of(host, ports.peer), url_of(host, ports.client)});
-        network.agents.push_back(peer::TcpPort{host, ports.agent});
+        network.agents.push_back(peer::Address{host, ports.agent});
     }
     network.own_client_url = url_of("127.0.0.1", ports.client);
     network.own_peer_url = url_of("127.0.0.1", ports.peer);
@@ -85,7 +87,7 @@ agent::Network network_of(const Pod& pod) {
     network.listen_peer_url = url_of("0.0.0.0", ports.peer);
     network.pages = with_port(any_address(), ports.metrics);
     network.by_name = network.names_are_in_dns = true;
-    network.agent = peer::TcpPort{any_address(), ports.agent};
+    network.agent = peer::Address{any_address(), ports.agent};
     return network;
 }
 

@@ -15,8 +15,6 @@
 namespace quorate::servers {
 namespace {
 
-constexpr Span lived_well = seconds(10);   // running this long resets the back-off
-constexpr Span started_well = seconds(1);  // a sooner exit is no planned restart
 constexpr Span probe_pause = seconds(1);
 static_assert(probe_pause + agent::ask_deadline < AgentKeeper::service_age_max);
 constexpr std::int64_t probes_per_tuning = 60;
@@ -37,84 +35,45 @@ std::vector<std::string> agent_environment() {
     return all;
 }
 
+process::KeptProgram agent_program(const machine::Layout& layout, Ordinal self) {
+    process::KeptProgram agent = own_child("the agent", {"run"}, layout);
+    agent.environment = agent_environment();
+    agent.pid_file = layout.agent_pid(self);
+    return agent;
+}
+
 }  // namespace
+
+process::KeptProgram own_child(std::string name, std::vector<std::string> verb,
+                               const machine::Layout& layout) {
+    const agent::Choices choices = choices_in(layout);
+    verb.insert(verb.end(), {"--dir", layout.root()});
+    return {.name = std::move(name),
+            .program = own_program(),
+            .arguments = std::move(verb),
+            .environment = whole_environment(),
+            .grace = choices.grace_period,
+            .backoff = {choices.agent_backoff_min, choices.agent_backoff_max},
+            .may_exit = true};
+}
 
 AgentKeeper::AgentKeeper(Loop& loop, machine::Layout layout, Ordinal self, Hooks hooks)
     : loop_(loop),
       layout_(std::move(layout)),
       self_(self),
       hooks_(std::move(hooks)),
-      timer_(loop),
+      agent_(loop, agent_program(layout_, self), {hooks_.print_line}),
       probe_timer_(loop),
       client_(layout_.socket(self)),
-      tasks_(loop, 1) {}
-
-void AgentKeeper::start() {
-    if (std::exchange(has_started_, true)) return;
-    spawn();
+      tasks_(loop, 1) {
     probe();
 }
 
-void AgentKeeper::restart() {
-    if (agent_ && !stopped_) is_restarting_ = agent_->signal(SIGKILL).has_value();
-}
-
-void AgentKeeper::spawn() {
-    process::Spec spec;
-    spec.program = own_program();
-    spec.arguments = {"run", "--dir", layout_.root(), "--ordinal", std::to_string(self_.value)};
-    spec.environment = agent_environment();
-    spec.pid_file = layout_.agent_pid(self_);
-    spec.output = process::Output::inherited;
-    spawned_at_ = clock::since_boot();
-    auto child = process::Child::spawn(loop_, std::move(spec),
-                                       [this](const ChildExit& exit) { exited(exit); });
-    if (child) {
-        agent_ = std::move(*child);
-        return;
-    }
-    hooks_.print_line("cannot start the agent: " + text_of(child.error()));
-    timer_.set(choices_in(layout_).agent_backoff_max, [this] { spawn(); });
-}
-
-void AgentKeeper::exited(const ChildExit& exit) {
-    const bool is_orderly = exit.signal == 0 && exit.status == 0;
-    const std::string how = exit.signal != 0
-                                ? "was terminated by signal " + std::to_string(exit.signal)
-                                : "exited with code " + std::to_string(exit.status);
-    agent_.reset();
-    if (stopped_) return stopped_();
-    const Span lived = clock::since_boot() - spawned_at_;
-    if (std::exchange(is_restarting_, false) || (is_orderly && lived >= started_well))
-        return spawn();
-
-    const agent::Choices choices = choices_in(layout_);
-    backoff_ = lived >= lived_well || backoff_ == Span{}
-                   ? choices.agent_backoff_min
-                   : std::min(backoff_ * 2, choices.agent_backoff_max);
-    hooks_.print_line("the agent " + how + "; restarting it in " + to_text(backoff_));
-    timer_.set(backoff_, [this] { spawn(); });
-}
-
-void AgentKeeper::stop(std::function<void()> then) {
-    has_started_ = true;
-    timer_.cancel();
-    const bool is_second = std::exchange(stopped_, std::move(then)) != nullptr;
-    if (!agent_ || !agent_->signal(is_second ? SIGKILL : SIGTERM)) return stopped_();
-    timer_.set(choices_in(layout_).grace_period, [this] { stop(stopped_); });
-}
-
-void AgentKeeper::kill() {
-    has_started_ = true;
-    timer_.cancel();
-    agent_.reset();
-    tuner_.reset();
-    tasks_.stop();
-}
+void AgentKeeper::read_settings() { agent_.program() = agent_program(layout_, self_); }
 
 // In a process of its own, since it acts as a person would, and may watch a rollout for minutes.
 void AgentKeeper::tune() {
-    if (tuner_ || stopped_ || clock::since_boot() < tunes_again_at_) return;
+    if (tuner_ || !agent_.running() || clock::since_boot() < tunes_again_at_) return;
     process::Spec spec;
     spec.program = own_program();
     spec.arguments = {"server", "tune", "--dir", layout_.root()};

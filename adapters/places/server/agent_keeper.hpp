@@ -10,8 +10,14 @@
 #include "adapters/base/loop.hpp"
 #include "adapters/machine/layout.hpp"
 #include "adapters/process/child.hpp"
+#include "adapters/process/keeper.hpp"
 
 namespace quorate::servers {
+
+// `quorate VERB... --dir D` as a child of a server or of `quorate up`, with the cluster's settings
+// for a stop and a restart.
+process::KeptProgram own_child(std::string name, std::vector<std::string> verb,
+                               const machine::Layout& layout);
 
 class AgentKeeper {
   public:
@@ -31,17 +37,12 @@ class AgentKeeper {
 
     AgentKeeper(Loop& loop, machine::Layout layout, Ordinal self, Hooks hooks);
 
-    void start();  // does nothing after the first time
-    // Replaces an agent that runs. Its etcd keeps running.
-    void restart();
-    // Lets the agent stop its etcd, and kills it after the grace period, or at the second call.
-    void stop(std::function<void()> then);
-    // Ends the agent at once. Its etcd keeps running.
-    void kill();
+    process::Keeper& agent() { return agent_; }
+    void read_settings();  // after they have changed
+    // Ends the probes, and waits for the one under way.
+    void stop_watching() { tasks_.stop(); }
 
   private:
-    void spawn();
-    void exited(const ChildExit& exit);
     void probe();
     void tune();
 
@@ -49,15 +50,9 @@ class AgentKeeper {
     const machine::Layout layout_;
     const Ordinal self_;
     const Hooks hooks_;
-    std::unique_ptr<process::Child> agent_;
+    process::Keeper agent_;
     std::unique_ptr<process::Child> tuner_;  // quorate server tune
     Instant tunes_again_at_;
-    bool has_started_ = false;
-    bool is_restarting_ = false;
-    std::function<void()> stopped_;  // set once it is to stop
-    Instant spawned_at_;
-    Span backoff_;
-    Timer timer_;
     Timer probe_timer_;
     api::Client client_;
     Tasks tasks_;

@@ -7,8 +7,9 @@
 #include "adapters/base/set_aside.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/machine/home.hpp"
-#include "adapters/places/machine/supervisor.hpp"
+#include "adapters/process/recorded_process.hpp"
 #include "adapters/servers/local_files.hpp"
+#include "core/base/limits.hpp"
 
 namespace quorate::servers {
 namespace {
@@ -23,15 +24,19 @@ Result<std::vector<std::string>> entries_of_server(const machine::Layout& layout
     std::erase_if(names, [&](const std::string& name) {
         const std::filesystem::path path = layout.root() / name;
         return path == removal_mark(layout) || path == former_servers(layout) ||
-               path == own_hosts_file(layout) || name.find(".scratch.") != std::string::npos;
+               path == own_hosts_file(layout) || path == layout.paused() ||
+               name.find(".scratch.") != std::string::npos;
     });
     return names;
 }
 
 Result<std::filesystem::path> set_entries_aside(const machine::Layout& layout,
-                                                const std::string& reason) {
+                                                const std::string& reason,
+                                                bool keeps_volume = false) {
     delete_abandoned_scratch(layout.root());
     std::vector<std::string> names = QUORATE_TRY(entries_of_server(layout));
+    if (keeps_volume)
+        std::erase_if(names, [](const std::string& name) { return name.starts_with("replica-"); });
     if (names.empty()) return std::filesystem::path();
     // The lock is in this one, and keeps other processes away only while they can find it.
     std::stable_partition(names.begin(), names.end(), [&](const std::string& name) {
@@ -52,7 +57,7 @@ Result<DirectorySurvey> survey_directory(const machine::Layout& layout) {
     using enum consensus::DirectoryContent;
     const std::vector<std::string> names = QUORATE_TRY(entries_of_server(layout));
     if (is_marked_as_removed(layout)) return DirectorySurvey{removed_server};
-    if (is_server(layout)) return DirectorySurvey{server};
+    if (has_server(layout)) return DirectorySurvey{server};
     // A fill_directory() that was interrupted leaves these two.
     for (const std::string& name : names)
         if (name != "pki" && name != "backup") return DirectorySurvey{other, name};
@@ -74,7 +79,9 @@ Result<void> fill_directory(const machine::Layout& layout, const machine::FileCh
     QUORATE_TRY(make_directory(filled.cluster()));
     QUORATE_TRY(fill(filled));
 
-    QUORATE_TRY(set_entries_aside(layout, "unfinished"));
+    // Under `up` a volume may be a disk of its own. The agent finds out whether its data is
+    // current.
+    QUORATE_TRY(set_entries_aside(layout, "unfinished", layout.is_of_up()));
     QUORATE_TRY(unmark(layout));
     for (const char* name : {"pki", "backup", "cluster"})
         if (present(scratch / name))
@@ -96,7 +103,7 @@ Result<void> unmark(const machine::Layout& layout) { return remove_tree(removal_
 
 Result<std::filesystem::path> set_stopped_server_aside(const machine::Layout& layout) {
     if (!present(layout.cluster())) return set_entries_aside(layout, "removed");
-    const machine::FileLock lock = QUORATE_TRY(machine::FileLock::attempt(layout.up_lock()));
+    const machine::FileLock lock = QUORATE_TRY(machine::FileLock::attempt(layout.run_lock()));
     return set_server_aside(layout, lock);
 }
 
@@ -107,6 +114,21 @@ Result<std::filesystem::path> set_server_aside(const machine::Layout& layout,
         QUORATE_TRY(end_leftovers(layout));
     }
     return set_entries_aside(layout, "removed");
+}
+
+Result<void> end_leftover_agents(const machine::Layout& layout) {
+    for (Ordinal replica{0}; replica.value < limits::replicas_max; ++replica.value)
+        QUORATE_TRY(process::stop_leftover(layout.agent_pid(replica), Span{}));
+    return {};
+}
+
+Result<bool> end_leftovers(const machine::Layout& layout) {
+    QUORATE_TRY(end_leftover_agents(layout));
+    bool etcd_ran = false;
+    for (Ordinal replica{0}; replica.value < limits::replicas_max; ++replica.value)
+        etcd_ran |=
+            QUORATE_TRY(process::stop_leftover(layout.etcd_pid(replica), Policy{}.stop_grace));
+    return etcd_ran;
 }
 
 }  // namespace quorate::servers

@@ -40,10 +40,15 @@ bool is_marked_as_removed(const machine::Layout& layout);
 Result<void> unmark(const machine::Layout& layout);
 
 // Stops the etcd of a directory that is marked, and sets all its data aside. Returns the
-// folder; empty: that was done before. `lock`: Layout::up_lock(), which a server holds.
+// folder; empty: that was done before. `lock`: Layout::run_lock(), which a server holds.
 Result<std::filesystem::path> set_server_aside(const machine::Layout& layout,
                                                const machine::FileLock& lock);
 // The same for a server that does not run, and so cannot do it. Refused: it runs.
 Result<std::filesystem::path> set_stopped_server_aside(const machine::Layout& layout);
+
+// Kills an agent that has outlived its server. Its etcd keeps running.
+Result<void> end_leftover_agents(const machine::Layout& layout);
+// The same, and stops that etcd. True: one was running.
+Result<bool> end_leftovers(const machine::Layout& layout);
 
 }  // namespace quorate::servers

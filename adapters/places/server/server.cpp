@@ -9,15 +9,15 @@
 
 #include "adapters/clock/clock.hpp"
 #include "adapters/config/owners_etcd.hpp"
+#include "adapters/machine/file_watch.hpp"
 #include "adapters/machine/sockets.hpp"
+#include "adapters/migration/state.hpp"
 #include "adapters/pki/clients.hpp"
 #include "adapters/places/machine/client_env.hpp"
 #include "adapters/places/machine/generations.hpp"
-#include "adapters/places/machine/supervisor.hpp"
 #include "adapters/places/server/agent_keeper.hpp"
 #include "adapters/places/server/directory.hpp"
 #include "adapters/places/server/door.hpp"
-#include "adapters/places/server/migration_process.hpp"
 #include "adapters/places/server/server_place.hpp"
 #include "adapters/places/server/shared_files.hpp"
 #include "adapters/servers/hosts_file.hpp"
@@ -76,7 +76,9 @@ class Server {
           door_(loop_, layout_, local_, replication_, {[this] { return serves_; }, printer()}),
           keeper_(loop_, layout_, local_.self.replica,
                   {[this](const AgentKeeper::Service& service) { probed(service); }, printer()}),
-          migration_(loop_, layout_, printer()) {}
+          migration_(loop_, own_child("the process of the migration", {"migrate", "run"}, layout_),
+                     {.warn = printer(), .changed = [this] { tend_children(); }}),
+          pause_watch_(loop_) {}
 
     Result<ServerEnd> run() {
         adopted_ = agent::read_adopted_members(layout_).value_or(adopted_);
@@ -84,10 +86,13 @@ class Server {
         QUORATE_TRY(door_.open());
         QUORATE_TRY(replication_.start());
         signals_.listen([this](int number) { signalled(number); });
+        // Without the watch, the next tick notices a pause.
+        if (layout_.is_of_up())
+            std::ignore = pause_watch_.start(layout_.root(), [this] { tend_children(); });
         tick();
         loop_.run();
 
-        keeper_.kill();
+        keeper_.stop_watching();
         door_.close();
         replication_.stop();
         return end_;
@@ -111,10 +116,38 @@ class Server {
 
     void signalled(int number) {
         if (number == SIGHUP) return is_stopping_ ? void() : end_with(ServerEnd::reload);
-        if (!std::exchange(is_stopping_, true)) print_line_("stopping; data is kept");
+        if (std::exchange(is_stopping_, true)) {
+            migration_.signal(SIGKILL);
+            return keeper_.agent().signal(SIGKILL);
+        }
+        print_line_("stopping; data is kept");
         notify_systemd("STOPPING=1");
-        // A migration that stops still uses this server and its etcd.
-        migration_.stop([this] { keeper_.stop([this] { end_with(ServerEnd::stopped); }); });
+        stop_children([this] { end_with(ServerEnd::stopped); });
+    }
+
+    // A migration that stops still uses this server and its etcd.
+    void stop_children(std::function<void()> then) {
+        keeper_.agent().allow_start(false);
+        migration_.stop([this, then = std::move(then)] { keeper_.agent().stop(then); });
+    }
+
+    void tend_children() {
+        if (is_stopping_ || is_pausing_) return;
+        if (layout_.is_of_up() && present(layout_.paused())) return pause();
+        if (copied_) keeper_.agent().allow_start(true);
+        const bool may_migrate =
+            replication_.view().is_confirmed || clock::since_boot() >= migrates_alone_at_;
+        migration_.allow_start(may_migrate &&
+                               present(migration::MigrationFiles(layout_.cluster()).request()));
+    }
+
+    // An etcd may have outlived its agent.
+    void pause() {
+        is_pausing_ = true;
+        stop_children([this] {
+            if (const auto ended = end_leftovers(layout_); !ended) print(text_of(ended.error()));
+            is_pausing_ = false;
+        });
     }
 
     void removed() {
@@ -131,8 +164,7 @@ class Server {
         for (const Result<void>& followed : {follow_network(), follow_clients()})
             if (!followed) print(text_of(followed.error()));
         follow();
-        if (replication_.view().is_confirmed || clock::since_boot() >= migrates_alone_at_)
-            migration_.tend();
+        tend_children();
         const std::string trouble = trouble_in(replication_.view());
         if (std::exchange(trouble_, trouble) != trouble && !trouble.empty()) {
             print_line_(trouble);
@@ -174,7 +206,7 @@ class Server {
         now.addresses = replication_.contacts().addresses();
         now.stands_alone = replication_.has_met_a_split();
         if (now == local_ && has_followed_) return {};
-        if (!local_.options.is_adopted) QUORATE_TRY(write_hosts(hosts_file_, now.addresses));
+        if (!hosts_file_.empty()) QUORATE_TRY(write_hosts(hosts_file_, now.addresses));
         QUORATE_TRY(write_local_server(layout_, now));
         QUORATE_TRY(remember_membership(layout_, now));
         local_ = std::move(now);
@@ -186,13 +218,16 @@ class Server {
     Result<void> follow_endpoints() {
         const consensus::ServerView view = replication_.view();
         if (local_.options.is_adopted) return follow_adopted_endpoints(view);
+        if (layout_.is_of_up() && local_.self.replica != Ordinal{0}) return {};  // they share it
         std::string urls;
         for (const Ordinal replica : view.acceptors)
             if (const std::string* address = view.addresses.find(replica);
                 address != nullptr && view.state->desired.includes(replica))
-                urls += (urls.empty() ? "" : ",") + url_of(*address, local_.options.port_base);
+                urls +=
+                    (urls.empty() ? "" : ",") + url_of(*address, local_.options.port_base, tls_);
         if (urls.empty() || urls == endpoints_) return {};
-        QUORATE_TRY(machine::write_client_env(layout_, machine::client_keys_of(layout_), urls));
+        QUORATE_TRY(machine::write_client_env(
+            layout_, tls_ ? std::optional(machine::client_keys_of(layout_)) : std::nullopt, urls));
         endpoints_ = urls;
         return {};
     }
@@ -221,10 +256,11 @@ class Server {
             QUORATE_TRY(remember_membership(layout_, local_));
             // An agent reads the addresses of the members only when it starts.
             const auto adopted = QUORATE_TRY(agent::read_adopted_members(layout_));
-            if (std::exchange(adopted_, adopted) != adopted) keeper_.restart();
+            if (std::exchange(adopted_, adopted) != adopted) keeper_.agent().signal(SIGKILL);
+            keeper_.read_settings();
         }
         copied_ = *state;
-        keeper_.start();
+        if (!before) tend_children();
         return {};
     }
 
@@ -260,7 +296,8 @@ class Server {
     const std::filesystem::path hosts_file_;
     const PrintLine print_line_;
     const Instant migrates_alone_at_ = clock::since_boot() + migration_waits_for_majority;
-    LocalServer local_;  // as it is on the disk
+    const bool tls_ = kept_setup(layout_).value_or(machine::Setup()).tls;  // it never changes
+    LocalServer local_;                                                    // as it is on the disk
     bool has_followed_ = false;
     std::optional<consensus::SharedState> copied_;
     std::vector<ReplicaAddress> adopted_;  // as the agent knows them
@@ -275,6 +312,7 @@ class Server {
     std::uint32_t voters_ = 0;  // as last printed
     bool serves_ = false;
     bool is_stopping_ = false;
+    bool is_pausing_ = false;
     Result<ServerEnd> end_ = ServerEnd::stopped;
 
     Loop loop_;
@@ -283,7 +321,8 @@ class Server {
     Replication replication_;
     Door door_;
     AgentKeeper keeper_;
-    MigrationProcess migration_;
+    process::Keeper migration_;
+    machine::DirectoryWatch pause_watch_;
 };
 
 }  // namespace
@@ -292,11 +331,11 @@ Result<ServerEnd> run_server(const machine::Layout& layout, const std::filesyste
                              const PrintLine& print_line) {
     ::mallopt(M_ARENA_MAX, 2);  // its threads mostly wait
     QUORATE_TRY(machine::ensure_socket_directory(layout));
-    QUORATE_TRY(machine::end_leftover_agents(layout));
+    QUORATE_TRY(end_leftover_agents(layout));
     const LocalServer local = QUORATE_TRY(read_local_server(layout));
     const ServerEnd end = QUORATE_TRY(Server(layout, local, hosts_file, print_line).run());
     // An etcd may have outlived its agent, or the last server process.
-    if (end == ServerEnd::stopped) QUORATE_TRY(machine::end_leftovers(layout));
+    if (end == ServerEnd::stopped) QUORATE_TRY(end_leftovers(layout));
     return end;
 }
 

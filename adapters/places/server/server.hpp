@@ -25,7 +25,8 @@ enum class ServerEnd {
 };
 
 // The caller holds the directory's lock, and has called use_as_hosts_file(), or for an adopted
-// member prepare_adopted_volume(). To be called on the main thread.
+// member prepare_adopted_volume(). `hosts_file`: empty for members that are known by their
+// addresses. To be called on the main thread.
 Result<ServerEnd> run_server(const machine::Layout& layout, const std::filesystem::path& hosts_file,
                              const std::function<void(const std::string&)>& print_line);
 

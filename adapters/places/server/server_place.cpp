@@ -7,12 +7,12 @@
 #include "adapters/agent/certificates.hpp"
 #include "adapters/etcd/client.hpp"
 #include "adapters/etcd/url.hpp"
+#include "adapters/machine/desired.hpp"
 #include "adapters/machine/file_watch.hpp"
 #include "adapters/machine/sockets.hpp"
-#include "adapters/machine/store.hpp"
 #include "adapters/pki/clients.hpp"
 #include "adapters/places/machine/generations.hpp"
-#include "adapters/places/machine/machine_place.hpp"
+#include "adapters/places/machine/starting_config.hpp"
 #include "adapters/places/server/shared_files.hpp"
 #include "adapters/servers/network.hpp"
 #include "adapters/servers/store.hpp"
@@ -22,27 +22,28 @@
 namespace quorate::servers {
 namespace {
 
-agent::Network network_of(const LocalServer& server) {
+agent::Network network_of(const LocalServer& server, bool tls) {
+    const bool by_name = !server.options.is_on_loopback;
     const std::string& bind = server.options.bind;
     const Ports ports(server.options.port_base);
     agent::Network network;
     for (Ordinal replica{0}; replica.value < limits::replicas_max; ++replica.value) {
-        const std::string host = host_name_of(replica);
+        const std::string host = by_name ? host_name_of(replica) : loopback_address(replica);
         network.members.push_back({"server-" + std::to_string(replica.value),
-                                   url_of(host, ports.peer), url_of(host, ports.client)});
-        network.agents.push_back(peer::TcpPort{host, ports.reports});
+                                   url_of(host, ports.peer, tls), url_of(host, ports.client, tls)});
+        network.agents.push_back(peer::Address{host, ports.reports});
     }
     const std::string local = bind.empty() ? "127.0.0.1" : bind;
-    network.own_client_url = url_of(local, ports.client);
-    network.own_peer_url = url_of(local, ports.peer);
+    network.own_client_url = url_of(local, ports.client, tls);
+    network.own_peer_url = url_of(local, ports.peer, tls);
     // For Go this address includes IPv6.
-    network.listen_client_url = url_of(bind.empty() ? "0.0.0.0" : bind, ports.client);
-    network.listen_peer_url = url_of(bind.empty() ? "0.0.0.0" : bind, ports.peer);
+    network.listen_client_url = url_of(bind.empty() ? "0.0.0.0" : bind, ports.client, tls);
+    network.listen_peer_url = url_of(bind.empty() ? "0.0.0.0" : bind, ports.peer, tls);
     network.pages = with_port(local, ports.pages);
-    network.agent = peer::TcpPort{bind.empty() ? any_address() : bind, ports.reports};
-    network.by_name = true;
+    network.agent = peer::Address{bind.empty() ? any_address() : bind, ports.reports};
+    network.by_name = by_name;
     if (const std::string* own = server.addresses.find(server.self.replica))
-        network.public_client_url = url_of(*own, ports.client);
+        network.public_client_url = url_of(*own, ports.client, tls);
     return network;
 }
 
@@ -89,7 +90,7 @@ Result<void> use_adopted_addresses(const machine::Layout& layout, const LocalSer
     for (const ReplicaAddress& member : network.members) {
         QUORATE_TRY(
             etcd::Client::create({member.client_url, member.peer_url}, keys.client, keys.peer));
-        network.agents.push_back(peer::TcpPort{QUORATE_TRY(etcd::parse_url(member.peer_url)).host,
+        network.agents.push_back(peer::Address{QUORATE_TRY(etcd::parse_url(member.peer_url)).host,
                                                Ports(server.options.port_base).reports});
     }
     network.own_client_url = network.members[config.self.value].client_url;
@@ -140,19 +141,16 @@ Result<std::unique_ptr<agent::Place>> ServerPlace::open(const machine::Layout& l
     QUORATE_TRY(check_socket_directory(layout));
     const LocalServer server = QUORATE_TRY(read_local_server(layout));
     const Ordinal self = server.self.replica;
-    agent::AgentConfig config = QUORATE_TRY(
-        starting_config(layout, self, machine::Seal(), [layout](const machine::FileChange& change) {
+    agent::AgentConfig config =
+        QUORATE_TRY(starting_config(layout, self, [layout](const machine::FileChange& change) {
             return change_shared_files(layout, change);
         }));
-    config.network = network_of(server);
+    config.network = network_of(server, config.tls);
     if (server.options.is_adopted) QUORATE_TRY(use_adopted_addresses(layout, server, config));
     config.network.machine_is_away = [layout](Ordinal replica) {
         const auto view = ask_view(layout);
         return view && std::ranges::count(view->answering, replica) == 0;
     };
-    if (!config.restore.begins_with.empty())
-        config.restore.begins_with = "restore of the data that the cluster begins with";
-    if (config.restore.request) config.restore.request->title = config.restore.begins_with;
     config.desired_wait = Span{};  // stop_terms() reads a copy, which is always there
     config.certificates = agent::certificates_of(layout.pki(), {}, self);
     config.certificates->renew = [layout, server] { return ensure_certificates(layout, server); };
@@ -166,8 +164,7 @@ Result<std::unique_ptr<agent::Place>> ServerPlace::open(const machine::Layout& l
 ServerPlace::ServerPlace(machine::Layout layout, agent::AgentConfig config)
     : layout_(std::move(layout)),
       config_(std::move(config)),
-      store_(std::make_shared<ServerStore>(layout_, config_.self)),
-      copies_(std::make_shared<machine::FileStore>(layout_, config_.self)) {}
+      store_(std::make_shared<ServerStore>(layout_, config_.self)) {}
 
 agent::AgentResult ServerPlace::finish(agent::AgentResult ended) {
     if (ended) forget_starts(layout_, config_.generation.id, config_.self);
@@ -175,12 +172,12 @@ agent::AgentResult ServerPlace::finish(agent::AgentResult ended) {
 }
 
 std::unique_ptr<StoreWatch> ServerPlace::watch(Loop& loop) const {
-    return std::make_unique<machine::FileWatch>(loop, copies_, layout_.cluster());
+    return std::make_unique<machine::FileWatch>(loop, layout_);
 }
 
 // A machine that shuts down cannot wait for the other servers.
 Result<StopTerms> ServerPlace::stop_terms() {
-    return StopTerms{StopTiming::now, QUORATE_TRY(copies_->desired())};
+    return StopTerms{StopTiming::now, QUORATE_TRY(machine::read_desired(layout_.desired()))};
 }
 
 }  // namespace quorate::servers

@@ -1,5 +1,4 @@
-// The place of an agent that `quorate server` starts. Its directory is laid out as that of `quorate
-// up`, with one replica. The other replicas are on other machines, and known by their host names.
+// The place of an agent that `quorate server` starts. The other replicas have servers of their own.
 #pragma once
 
 #include <memory>
@@ -42,7 +41,6 @@ class ServerPlace final : public agent::Place {
     const machine::Layout layout_;
     const agent::AgentConfig config_;
     const std::shared_ptr<RecordStore> store_;
-    const std::shared_ptr<RecordStore> copies_;  // only read
 };
 
 }  // namespace quorate::servers

@@ -177,13 +177,23 @@ Result<void> copy_shared_state(const consensus::SharedState& state,
     return copy_record(state.record, layout.record());
 }
 
-Result<void> change_shared_files(const machine::Layout& layout, const machine::FileChange& change) {
-    consensus::SharedState state =
-        QUORATE_TRY(make_change(layout, consensus::Read{}, file_change_deadline));
+AskChange through_server(const machine::Layout& layout) {
+    return [layout](consensus::Change change) {
+        return ask_change(layout, std::move(change), file_change_deadline);
+    };
+}
+
+Result<consensus::SharedState> make_change(const AskChange& ask, consensus::Change change) {
+    return state_after(QUORATE_TRY(ask(std::move(change))));
+}
+
+Result<void> change_shared_files(const machine::Layout& layout, const machine::FileChange& change,
+                                 const AskChange& ask) {
+    consensus::SharedState state = QUORATE_TRY(make_change(ask, consensus::Read{}));
     for (int attempt = 1;; ++attempt) {
         const auto write = QUORATE_TRY(try_change(state, layout, change));
         if (!write) return {};
-        const auto reply = QUORATE_TRY(ask_change(layout, *write, file_change_deadline));
+        const auto reply = QUORATE_TRY(ask(*write));
         const auto after = state_after(reply);
         if (after) return {};
         if (after.error().kind != FailureKind::refused || !reply.state ||

@@ -13,11 +13,10 @@
 #include <sstream>
 
 #include "adapters/machine/desired.hpp"
-#include "adapters/machine/store.hpp"
-#include "adapters/places/machine/machine_place.hpp"
 #include "adapters/process/pid_file.hpp"
 #include "adapters/process/recorded_process.hpp"
 #include "tests/e2e/support/ports.hpp"
+#include "tests/support/file_place.hpp"
 #include "tests/support/process.hpp"
 #include "tests/support/temp_dir.hpp"
 #include "tests/support/text_of.hpp"
@@ -70,15 +69,13 @@ struct AgentTest : testing::Test {
     }
 
     AgentConfig config(const std::string& script) const {
-        machine::Setup setup;
-        setup.tls = false;
-        setup.port_base = ports.base();
-        AgentConfig config = machine::config_of(layout, Ordinal{0}, setup);
+        AgentConfig config = test::config_on_loopback(layout, Ordinal{0}, ports.base());
         config.etcd = etcd;
         config.etcd_version = {3, 4, 23};
         config.policy.peers_wait = peers_wait;
         config.policy.probe_period = milliseconds(100);
-        SideProgramSpec spec;
+        process::KeptProgram spec;
+        spec.name = "control plane";
         spec.program = "/bin/sh";
         spec.arguments = {"-c", script};
         spec.environment = {"PATH=/usr/bin:/bin", "ETCDCTL_API=3", "OUT=" + out().string(),
@@ -92,7 +89,7 @@ struct AgentTest : testing::Test {
         const AgentConfig with = config(script);
         agent = test::Process(::fork());
         if (agent.pid() != 0) return;
-        machine::MachinePlace place(layout, with, {});
+        test::FilePlace place(layout, with);
         const AgentResult ended = run_agent(place, "test");
         ::_exit(static_cast<int>(ended ? Exit::ok : ended.error().exit));
     }
@@ -113,10 +110,10 @@ struct AgentTest : testing::Test {
         return recorded ? recorded->pid : 0;
     }
     std::string ready() const {
-        return page(machine::ports_of(ports.base(), Ordinal{0}).metrics, "/readyz");
+        return page(servers::Ports(ports.base()).pages, "/readyz");
     }
     std::string metrics() const {
-        return page(machine::ports_of(ports.base(), Ordinal{0}).metrics, "/metrics");
+        return page(servers::Ports(ports.base()).pages, "/metrics");
     }
 
     Span peers_wait;  // none: it does not wait for reports of other agents

@@ -10,7 +10,7 @@
 #include "adapters/clock/clock.hpp"
 #include "adapters/machine/desired.hpp"
 #include "adapters/machine/record.hpp"
-#include "adapters/machine/store.hpp"
+#include "tests/support/file_place.hpp"
 #include "tests/support/temp_dir.hpp"
 
 namespace quorate::agent {
@@ -67,7 +67,7 @@ class OutboxChecks : public testing::Test {
         config.paths.volume = dir_ / "volume";
         return config;
     }();
-    machine::FileStore store_{layout_, Ordinal{0}};
+    test::FileStore store_{layout_, Ordinal{0}};
     Loop loop_;
     Tasks tasks_{loop_, 1};
     Members members_{settings_, {"http://127.0.0.1:1", "http://127.0.0.1:1"}, {}};

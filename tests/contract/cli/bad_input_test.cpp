@@ -53,6 +53,7 @@ struct BadInput : testing::Test {
         for (const std::string& word : words)
             EXPECT_NE(ran.err.find(word), std::string::npos) << word << "\n" << ran.err;
     }
+    machine::Layout layout() const { return {dir, Ordinal{0}}; }
     void nothing_was_made() { EXPECT_FALSE(fs::exists(dir)); }
 
     fs::path script(const std::string& text) {
@@ -69,7 +70,7 @@ struct BadInput : testing::Test {
         up.start(words, root / "log");
         ASSERT_TRUE(eventually([&] {
             return quorate({"status", "--dir", dir}).status == 0 &&
-                   std::filesystem::exists(machine::Layout(dir).agent_pid(Ordinal{0}));
+                   std::filesystem::exists(layout().agent_pid(Ordinal{0}));
         })) << text_of(root / "log");
     }
 
@@ -132,13 +133,14 @@ TEST_F(BadInput, ImpossibleReplicaCountsAreRefused) {
     nothing_was_made();
 }
 
-TEST_F(BadInput, APolicyThatIsNoneIsNamed) {
-    refused(try_up({"--policy", "serial"}), usage, {"--policy", "serial", "ordered"});
+TEST_F(BadInput, WhatWasRemovedNamesWhatReplacesIt) {
+    refused(try_up({"--policy", "ordered"}), usage, {"--policy is gone", "kubectl quorate policy"});
+    refused(try_up({"--set", "peers_over=tcp"}), usage, {"peers_over is gone", "always use TCP"});
     nothing_was_made();
 }
 
 TEST_F(BadInput, APortBaseWithoutRoomIsRefused) {
-    refused(try_up({"--port-base", "65530"}), usage, {"--port-base", "65530"});
+    refused(try_up({"--port-base", "65533"}), usage, {"--port-base", "65533"});
     refused(try_up({"--port-base", "0"}), usage, {"--port-base"});
     nothing_was_made();
 }
@@ -157,16 +159,13 @@ int listen_at(std::uint16_t port) {
 }
 
 TEST_F(BadInput, APortInUseIsNamedWithItsProcess) {
-    const machine::Ports of_0 = machine::ports_of(ports.base(), Ordinal{0});
+    const servers::Ports of_0(ports.base());
     const std::string us = "(pid " + std::to_string(::getpid()) + ")";
-    const int peer = listen_at(of_0.peer);
-    refused(try_up({}), usage, {std::to_string(of_0.peer), us, "--port-base"});
-    ::close(peer);
-    // This port is only needed if agents connect by TCP.
-    const int agent = listen_at(of_0.agent);
-    refused(try_up({"--set", "peers_over=tcp"}), usage,
-            {std::to_string(of_0.agent), us, "--port-base"});
-    ::close(agent);
+    for (const std::uint16_t port : {of_0.peer, of_0.door, of_0.reports}) {
+        const int listener = listen_at(port);
+        refused(try_up({}), usage, {std::to_string(port), us, "--port-base"});
+        ::close(listener);
+    }
     nothing_was_made();
 }
 
@@ -204,14 +203,14 @@ TEST_F(BadInput, PortsOfAnotherClusterAreRefusedBeforeItListensOnThem) {
 // Without replicas: no etcd is needed to see what `up` decides.
 struct UpAgain : BadInput {
     std::string up_and_down(std::vector<std::string> words) {
-        words.insert(words.begin(), {"up", "--dir", dir, "--replicas", "0", "--detach"});
+        words.insert(words.begin(), {"up", "--dir", dir, "--replicas", "0", "--detach", "--port-base", std::to_string(ports.base())});
         const Ran ran = quorate(words);
         EXPECT_EQ(ran.status, 0) << ran.err;
         EXPECT_EQ(quorate({"down", "--dir", dir}).status, 0);
         return ran.out;
     }
     std::string setting(const std::string& key) {
-        const std::string text = text_of(machine::Layout(dir).setup());
+        const std::string text = text_of(layout().setup());
         const std::string start = '"' + key + "\": \"";
         const std::size_t from = text.find(start, text.find("\"settings\"")) + start.size();
         return text.substr(from, text.find('"', from) - from);
@@ -232,7 +231,7 @@ TEST_F(UpAgain, KeepsASettingUntilItIsUnset) {
 TEST_F(UpAgain, KeepsASettingOfTheBackupUntilItIsNone) {
     up_and_down({"--set", "backup_schedule=6h"});
     up_and_down({});
-    const auto file = dir / "backup" / "settings.json";
+    const auto file = layout().root() / "backup" / "settings.json";
     EXPECT_NE(text_of(file).find("\"6h\""), std::string::npos);
     up_and_down({"--set", "backup_schedule=none"});
     EXPECT_EQ(text_of(file).find("\"6h\""), std::string::npos);
@@ -265,8 +264,8 @@ TEST_F(UpAgain, AsAnotherUserIsRefusedLikeEveryVerbThatWrites) {
     }
 
     // The owner finds a file of root.
-    ASSERT_EQ(::chown(machine::Layout(dir).desired().c_str(), 0, 0), 0);
-    ASSERT_EQ(::chmod(machine::Layout(dir).desired().c_str(), 0600), 0);
+    ASSERT_EQ(::chown(layout().desired().c_str(), 0, 0), 0);
+    ASSERT_EQ(::chmod(layout().desired().c_str(), 0600), 0);
     refused(run({"setpriv", "--reuid=4711", root / "quorate", "up", "--detach", "--dir", dir}),
             usage, {"desired.json", "sudo chown -R 4711 " + dir.string()});
 }
@@ -284,14 +283,30 @@ TEST_F(BadInput, TheDataDirectoryOfAnEtcdIsRefused) {
     EXPECT_EQ(std::distance(fs::directory_iterator(dir), {}), 1);
 }
 
-TEST_F(BadInput, VolumesWhosePortsAreNotKnownAreNotCalledForeign) {
-    fs::create_directories(dir / "replica-0");
-    std::ofstream(dir / "replica-0" / "identity") << "x";
-    std::ofstream(dir / "client.env") << "damaged";
-    refused(quorate({"up", "--dir", dir}), usage,
-            {dir, "volumes of a cluster", "setup.json", "--port-base"});
-    // With its ports, the next check is the one that refuses.
-    refused(try_up({"--etcd", "/nowhere/etcd"}), usage, {"/nowhere/etcd"});
+TEST_F(BadInput, ADirectoryOfAnEarlierUpGetsTheWayOver) {
+    fs::create_directories(dir / "replica-1/etcd/member");
+    fs::create_directories(dir / "cluster");
+    for (const char* file : {"setup.json", "lease.json"})
+        std::ofstream(dir / "cluster" / file) << "{}";
+    const std::string data = "--data " + (dir / "replica-1").string();
+    refused(try_up({}), usage, {dir, "earlier quorate up", data, "--from"});
+    refused(quorate({"status", "--dir", dir}), usage, {dir, "earlier quorate up", data, "--from"});
+    EXPECT_EQ(std::distance(fs::recursive_directory_iterator(dir), {}), 6);
+}
+
+TEST_F(UpAgain, FoundsNoSecondClusterWhereAllServersAreGone) {
+    up_and_down({});
+    fs::remove_all(layout().root());
+    refused(try_up({}), usage, {dir, "had a cluster", "--from", "--begin-empty"});
+    up_and_down({"--begin-empty"});
+}
+
+TEST_F(UpAgain, ItsServersAreNotAddedOrRemovedByHand) {
+    up_and_down({});
+    refused(quorate({"token", "create", "--dir", dir}), usage, {"quorate scale"});
+    refused(quorate({"server", "remove", "0", "--dir", dir}), usage, {"quorate scale"});
+    refused(quorate({"server", "leave", "--alone", "--dir", dir}), usage, {"quorate scale"});
+    refused(quorate({"server", "--dir", dir}), usage, {"quorate up"});
 }
 
 TEST_F(BadInput, AFileInPlaceOfTheDirectoryIsRefused) {
@@ -380,8 +395,7 @@ TEST_F(BadInput, VerbsOnADirectoryWithoutAClusterSayHowToMakeOne) {
         all.insert(all.end(), {"--dir", dir});
         refused(quorate(all), usage, {dir, "quorate up"});
     }
-    refused(quorate({"run", "--ordinal", "0", "--dir", dir}), usage, {dir, "quorate up"});
-    refused(quorate({"run", "--ordinal", "12", "--dir", dir}), usage, {"--ordinal", "12"});
+    refused(quorate({"run", "--dir", dir}), usage, {dir, "quorate up"});
     nothing_was_made();
 }
 

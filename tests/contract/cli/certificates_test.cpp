@@ -5,8 +5,10 @@
 #include <ctime>
 #include <fstream>
 
+#include "adapters/machine/home.hpp"
 #include "adapters/pki/ca.hpp"
 #include "adapters/pki/pki.hpp"
+#include "adapters/places/server/loopback.hpp"
 #include "tests/contract/cli/exit_codes.hpp"
 #include "tests/support/process.hpp"
 #include "tests/support/temp_dir.hpp"
@@ -25,12 +27,18 @@ Instant years_ago(std::int64_t years) {
 }
 
 struct CertificateVerbs : testing::Test {
-    CertificateVerbs() {
-        fs::create_directories(dir / "cluster");
-        std::ofstream(dir / "cluster" / "setup.json") << "{}";
-    }
+    // The one server of `quorate up`, whose CA is of that age.
     void make(std::int64_t years) const {
-        ASSERT_TRUE(pki::ensure_pki(pki, {"localhost"}, years_ago(years)));
+        machine::Setup setup;
+        setup.etcd = "/usr/bin/etcd";
+        ASSERT_TRUE(servers::found_on_loopback(layout, setup, 1, [](const auto&) { return Result<void>(); }));
+        ASSERT_TRUE(write_replica_count(layout, 1));
+        if (years == 0) return;
+        auto stopped = servers::StoppedServers::open(layout);
+        const auto age = [&](const machine::Layout& files) {
+            return pki::write_ca(files.pki(), pki::make_ca(years_ago(years)).value());
+        };
+        ASSERT_TRUE(servers::change_shared_files(layout, age, stopped.value().asker()));
     }
     Ran quorate(std::vector<std::string> words) const {
         words.insert(words.begin(), {test::quorate_binary(), "certificates"});
@@ -42,7 +50,8 @@ struct CertificateVerbs : testing::Test {
     }
 
     const test::TempDir dir;
-    const fs::path pki = dir / "pki";
+    const machine::Layout layout{dir.path(), Ordinal{0}};
+    const fs::path pki = layout.pki();
 };
 
 TEST_F(CertificateVerbs, TheListSaysWhatThereIsAndWhatClientsNeed) {
@@ -91,10 +100,6 @@ TEST_F(CertificateVerbs, AnExpiredAuthorityIsReplacedWithTheCommandThatNamesIt) 
 
 TEST_F(CertificateVerbs, WhatCannotBeDoneIsSaidInOneLine) {
     EXPECT_EQ(quorate({"rotate", "--finish"}).status, usage);
-    const Ran none = quorate({"rotate", "--ca"});
-    EXPECT_NE(none.status, 0);
-    EXPECT_THAT(none.err, HasSubstr("quorate up creates them"));
-    fs::remove_all(dir / "cluster");
     EXPECT_EQ(quorate({"list"}).status, usage);
 }
 

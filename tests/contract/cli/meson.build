@@ -2,7 +2,7 @@
 verbs_test = executable('verbs_test', 'bad_input_test.cpp', 'certificates_test.cpp', 'pod_test.cpp', 'sim_verbs_test.cpp',
   '../../e2e/support/ports.cpp',
   include_directories: root, override_options: together,
-  link_with: [adapters_machine, adapters_pki, test_process], dependencies: [gtest_main, gmock, threads])
+  link_with: [adapters_server_place, adapters_pki, test_process], dependencies: [gtest_main, gmock, threads])
 foreach name, cases : {'bad_input': 'BadInput.*', 'verbs': '-BadInput.*'}
   test(name, verbs_test,
     args: '--gtest_filter=' + cases,
@@ -18,7 +18,7 @@ endforeach
 test('sudo', find_program('sudo_test.py'), args: [meson.project_source_root(), quorate], suite: 'contract', timeout: 600)
 
 migrating_replica = executable('migrating_replica', 'migrating_replica.cpp',
-  include_directories: root, link_with: [cli_lib, adapters_machine_place, adapters_pod_place], dependencies: [optimized, json, threads])
+  include_directories: root, link_with: [cli_lib, test_file_place, adapters_pod_place], dependencies: [optimized, json, threads])
 migrate_in_pod = executable('migrate_in_pod', 'migrate_in_pod_test.cpp', '../../e2e/support/writer.cpp', '../../e2e/support/ports.cpp',
   'stopped_etcd_test.cpp', 'restored_data_test.cpp',
   include_directories: root, override_options: together,

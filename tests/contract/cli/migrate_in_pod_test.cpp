@@ -84,8 +84,7 @@ class Pods {
   private:
     fs::path log(std::uint32_t replica) const { return dir / ("pod-" + std::to_string(replica)); }
     std::string url(std::uint32_t replica) const {
-        return "http://127.0.0.1:" +
-               std::to_string(machine::ports_of(ports_.base(), Ordinal{replica}).client);
+        return servers::url_of(servers::loopback_address({replica}), ports_.base(), false);
     }
 
     const e2e::Ports ports_;

@@ -7,10 +7,10 @@
 #include <sstream>
 
 #include "adapters/agent/agent.hpp"
-#include "adapters/places/machine/machine_place.hpp"
 #include "adapters/places/pod/migration.hpp"
 #include "adapters/process/etcd_binary.hpp"
 #include "tests/support/environment.hpp"
+#include "tests/support/file_place.hpp"
 #include "tools/cli/failure.hpp"
 
 namespace quorate::cli {
@@ -48,7 +48,7 @@ class PrintingPlace final : public agent::Place {
   public:
     PrintingPlace(const machine::Layout& layout, agent::AgentConfig config,
                   std::optional<pod::DeployedEtcd> deployed)
-        : machine_(layout, std::move(config), warn),
+        : machine_(layout, std::move(config)),
           migration_(std::move(deployed), machine_.store(), printed_, warn) {}
 
     agent::AgentConfig config() const override { return machine_.config(); }
@@ -70,7 +70,7 @@ class PrintingPlace final : public agent::Place {
     std::shared_ptr<Conditions> conditions() const override { return conditions_; }
 
   private:
-    machine::MachinePlace machine_;
+    test::FilePlace machine_;
     const std::shared_ptr<Printed> printed_ = std::make_shared<Printed>();
     const std::shared_ptr<Conditions> conditions_ =
         pod::with_migrated(printed_, {machine_.config().paths.volume});
@@ -79,10 +79,7 @@ class PrintingPlace final : public agent::Place {
 
 agent::AgentConfig config_at(const machine::Layout& layout, Ordinal self, std::uint16_t port_base) {
     const auto etcd = process::find_etcd(test::variable("QUORATE_ETCD")).value();
-    machine::Setup setup;
-    setup.tls = false;
-    setup.port_base = port_base;
-    agent::AgentConfig config = machine::config_of(layout, self, setup);
+    agent::AgentConfig config = test::config_on_loopback(layout, self, port_base);
     config.etcd = etcd.path;
     config.etcd_version = etcd.version;
     config.restore.program = test::variable("QUORATE_BINARY");

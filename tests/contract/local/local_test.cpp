@@ -1,5 +1,5 @@
-// The objects that agents share, as files on one machine: desired replicas, record, lease. Rules
-// that also apply to the simulated store are in tests/contract/store.
+// The files in the directory of a server: its copies of the desired replicas and the record, its
+// locks and its sockets.
 #include <fcntl.h>
 #include <gtest/gtest.h>
 #include <sys/file.h>
@@ -14,8 +14,7 @@
 #include "adapters/base/files.hpp"
 #include "adapters/machine/desired.hpp"
 #include "adapters/machine/file_lock.hpp"
-#include "adapters/machine/layout.hpp"
-#include "adapters/machine/lease.hpp"
+#include "adapters/machine/home.hpp"
 #include "adapters/machine/record.hpp"
 #include "adapters/machine/seal.hpp"
 #include "adapters/machine/sockets.hpp"
@@ -50,16 +49,6 @@ TEST(Desired, NamesTheFieldThatIsWrong) {
     ASSERT_FALSE(read.has_value());
     EXPECT_NE(read.error().what.find("policy"), std::string::npos);
 }
-TEST(Desired, WhatItSaysToWriteCanBeRead) {
-    const TempDir dir;
-    put(dir / "desired.json", "junk");
-    const std::string what = read_desired(dir / "desired.json").error().what;
-    const std::size_t example = what.find('{');
-    ASSERT_NE(example, std::string::npos) << what;
-    put(dir / "desired.json", what.substr(example));
-    EXPECT_TRUE(read_desired(dir / "desired.json").has_value()) << what;
-}
-
 TEST(Files, ReplacementIsWholeAndForItsUserOnly) {
     const TempDir dir;
     ASSERT_TRUE(replace_file(dir / "file", "one").has_value());
@@ -116,58 +105,18 @@ TEST(Files, AHolderThatIsOnlySlowIsWaitedFor) {
     EXPECT_EQ(holder.await_exit(), 7);
 }
 
-TEST(Lease, OfAnEarlierBootIsFree) {
-    const TempDir dir;
-    put(dir / "lease",
-        R"({"fence": 7, "holder": 0, "boot": "of-yesterday", "expires_us": 9000000000000000})");
-    const auto fence = Lease(dir / "lease", Ordinal{1}).acquire(minutes(1));
-    ASSERT_TRUE(fence.has_value());
-    EXPECT_EQ(*fence, Fence{8});
-}
-
-TEST(Lease, WithFieldsOfOtherTypesIsFreeAndKeepsItsFence) {
-    const TempDir dir;
-    put(dir / "lease", R"({"fence": 7, "holder": "me", "boot": 3, "expires_us": "tomorrow"})");
-    const auto fence = Lease(dir / "lease", Ordinal{1}).acquire(minutes(1));
-    ASSERT_TRUE(fence.has_value());
-    EXPECT_EQ(*fence, Fence{8});
-}
-
-WriteRecord create() {
+ClusterRecord some_record() {
     ClusterRecord record;
     record.revision = RecordRevision{1};
     record.lineage = Lineage{"0b2e7a7e-0000-4000-8000-000000000001"};
     record.replicas[Ordinal{2}].reason = "rolled-back";
-    return WriteRecord{RecordRevision{0}, record, Fence{}};
+    return record;
 }
 
-TEST(Record, SwapIsRefusedWhenTheRevisionMovedOn) {
-    const TempDir dir;
-    ASSERT_TRUE(swap_record(dir / "record.json", dir / "lease", create()).has_value());
-    const auto again = swap_record(dir / "record.json", dir / "lease", create());
-    ASSERT_TRUE(again.has_value());
-    EXPECT_TRUE(again->conflict);
-    EXPECT_EQ(again->now, create().record);
-}
-TEST(Record, OneOfManyWritersWins) {
-    const TempDir dir;
-    std::atomic<int> winners{0};
-    std::vector<std::thread> writers;
-    for (int i = 0; i < 8; ++i)
-        writers.emplace_back([&] {
-            const auto swapped = swap_record(dir / "record.json", dir / "lease", create());
-            if (swapped && !swapped->conflict) ++winners;
-        });
-    for (std::thread& writer : writers)
-        writer.join();
-    EXPECT_EQ(winners, 1);
-}
-TEST(Record, DamagedOneIsNamedAndNotOverwritten) {
+TEST(Record, ThatIsDamagedIsRefused) {
     const TempDir dir;
     put(dir / "record.json", "{ half a docu");
     EXPECT_FALSE(read_record(dir / "record.json").has_value());
-    EXPECT_FALSE(swap_record(dir / "record.json", dir / "lease", create()).has_value());
-    EXPECT_EQ(**read_file(dir / "record.json"), "{ half a docu");
 }
 
 // Agents that read it as a whole took all memory of the machine.
@@ -266,10 +215,20 @@ TEST(Files, WhatOthersCouldReadBecomesTheOwnersAlone) {
     EXPECT_EQ(Sockets::mode_of(dir / "other"), 0777U) << "links are not followed";
     keep_private(dir / "nowhere");
 }
-TEST(Layout, PortsOfReplicasDoNotOverlap) {
-    EXPECT_EQ(ports_of(2379, Ordinal{0}).client, 2379);
-    EXPECT_EQ(ports_of(2379, Ordinal{0}).agent, 2382);
-    EXPECT_EQ(ports_of(2379, Ordinal{0}).metrics + 8, ports_of(2379, Ordinal{1}).client);
+
+TEST(DirectoryOfUp, MeansTheFirstServerThatRunsOrElseExists) {
+    const TempDir dir;
+    const Layout first(dir.path(), Ordinal{0});
+    ASSERT_TRUE(write_replica_count(first, 3));
+    for (const Ordinal replica : {Ordinal{1}, Ordinal{2}}) {
+        fs::create_directories(first.of_replica(replica).cluster());
+        put(first.of_replica(replica).server(), "");
+    }
+    EXPECT_EQ(layout_at(dir.path()).root(), dir / "server-1");
+    const auto running = FileLock::attempt(first.of_replica(Ordinal{2}).run_lock());
+    EXPECT_EQ(layout_at(dir.path()).root(), dir / "server-2");
+    EXPECT_EQ(layout_at(dir / "server-1").root(), dir / "server-1");
+    EXPECT_EQ(layout_at(dir / "server-1").home(), dir.path());
 }
 
 class SignedRecord : public ::testing::Test {
@@ -286,7 +245,7 @@ class SignedRecord : public ::testing::Test {
 
     const TempDir dir_;
     const Seal seal_{dir_ / "pki", [](const std::string&) {}};
-    const ClusterRecord record_ = create().record;
+    const ClusterRecord record_ = some_record();
 };
 
 TEST_F(SignedRecord, IsWhatWasWritten) {
@@ -383,7 +342,7 @@ TEST_F(SignedRecord, IsNotReadWithoutTheKey) {
 
 TEST(Record, ARevisionThatLeavesNoRoomForTheNextIsRefused) {
     const TempDir dir;
-    ClusterRecord record = create().record;
+    ClusterRecord record = some_record();
     record.revision = RecordRevision{~0ULL};
     put(dir / "record.json", *Seal().close(record));
     const auto read = read_record(dir / "record.json");

@@ -5,10 +5,8 @@
 #include <gtest/gtest.h>
 #include <openssl/ssl.h>
 
-#include <boost/asio/generic/stream_protocol.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
-#include <boost/asio/local/stream_protocol.hpp>
 #include <boost/asio/write.hpp>
 #include <csignal>
 #include <ctime>
@@ -46,8 +44,6 @@ constexpr Ordinal zero{0};
 constexpr Ordinal one{1};
 constexpr Ordinal two{2};
 
-enum class Over { unix_socket, tcp };
-
 PeerReport report(std::uint64_t sequence, std::uint64_t boot = 7, const char* lineage = "L") {
     PeerReport report{Lineage{lineage}, boot, sequence, {}, {}, Lineage{lineage}};
     report.self = {Epoch{2}, MemberId{11}, Nonce{5}, {Term{3}, LogIndex{600 + sequence}}};
@@ -69,7 +65,7 @@ void put(const fs::path& file, const std::string& text) {
 
 // A directory with an authority and the certificates of the agents of replicas 0 to 2, and an
 // expired certificate of replica 1's agent.
-struct Peer : testing::TestWithParam<Over> {
+struct Peer : testing::Test {
     Peer() {
         for (const char* authority : {"pki", "other"})
             fs::copy(*made / authority, dir / authority);
@@ -100,8 +96,7 @@ struct Peer : testing::TestWithParam<Over> {
     void serve() {
         server.reset();
         if (!address)
-            address = GetParam() == Over::tcp ? Address(TcpPort{"127.0.0.1", 0})
-                                              : Address(UnixSocket{dir / "peer.sock"});
+            address = Address{"127.0.0.1", 0};
         auto started = Server::start(*address, files("agent-0"), zero, handlers());
         if (!started) throw std::runtime_error(started.error().what);
         server = std::move(*started);
@@ -132,9 +127,7 @@ struct Peer : testing::TestWithParam<Over> {
 
     // The address that clients use: by name if there is one.
     Address reached() const {
-        if (const auto* port = std::get_if<TcpPort>(&*address))
-            return TcpPort{"localhost", port->number};
-        return *address;
+        return {"localhost", address->port};
     }
     Client client(const Files& as, Ordinal self = one, Ordinal peer = zero) const {
         return Client(reached(), as, self, peer);
@@ -154,11 +147,8 @@ struct Peer : testing::TestWithParam<Over> {
 
     // A report from a program that is no agent of this project and checks nothing itself.
     http::Request request(const char* scheme = "https://") const {
-        const auto* port = std::get_if<TcpPort>(&*address);
-        http::Request request{scheme + (port != nullptr ? to_text(reached()) : "localhost") +
-                              std::string(report_path)};
+        http::Request request{scheme + to_text(reached()) + std::string(report_path)};
         request.method = "POST";
-        if (port == nullptr) request.socket = std::get<UnixSocket>(*address).path;
         request.body = to_wire({one, zero, report(1)});
         return request;
     }
@@ -183,14 +173,7 @@ struct Peer : testing::TestWithParam<Over> {
 
     // Connections of a stranger that begin a handshake and do not continue.
     void connect_idly(std::size_t count) {
-        using boost::asio::generic::stream_protocol;
-        const auto* port = std::get_if<TcpPort>(&*address);
-        const stream_protocol::endpoint to =
-            port != nullptr
-                ? stream_protocol::endpoint(boost::asio::ip::tcp::endpoint(
-                      boost::asio::ip::address_v4::loopback(), port->number))
-                : stream_protocol::endpoint(boost::asio::local::stream_protocol::endpoint(
-                      std::get<UnixSocket>(*address).path.string()));
+        const boost::asio::ip::tcp::endpoint to(boost::asio::ip::address_v4::loopback(), address->port);
         for (std::size_t i = 0; i < count; ++i) {
             idle.emplace_back(idle_loop).connect(to);
             // The head of a ClientHello that announces more bytes than are sent.
@@ -208,7 +191,7 @@ struct Peer : testing::TestWithParam<Over> {
     inline static std::optional<TempDir> made;
     TempDir dir;
     boost::asio::io_context idle_loop;
-    std::vector<boost::asio::generic::stream_protocol::socket> idle;
+    std::vector<boost::asio::ip::tcp::socket> idle;
     std::optional<Address> address;
     std::mutex mutex;
     bool knows = true;
@@ -220,15 +203,7 @@ struct Peer : testing::TestWithParam<Over> {
     std::unique_ptr<Server> server;
 };
 
-struct PeerByTcp : Peer {};
-
-std::string name_of(const testing::TestParamInfo<Over>& over) {
-    return over.param == Over::tcp ? "Tcp" : "UnixSocket";
-}
-INSTANTIATE_TEST_SUITE_P(Agents, Peer, testing::Values(Over::unix_socket, Over::tcp), name_of);
-INSTANTIATE_TEST_SUITE_P(Agents, PeerByTcp, testing::Values(Over::tcp), name_of);
-
-TEST_P(Peer, BothSidesLearnTheOthersReportInOneExchange) {
+TEST_F(Peer, BothSidesLearnTheOthersReportInOneExchange) {
     serve();
     Client asking = client(files("agent-1"));
     const auto answer = asking.exchange(report(1), patience);
@@ -239,13 +214,13 @@ TEST_P(Peer, BothSidesLearnTheOthersReportInOneExchange) {
     ASSERT_EQ(received.size(), 1U);
     EXPECT_EQ(received[0].first, one);
     EXPECT_EQ(received[0].second, report(1));
-    EXPECT_EQ(spoke_from, GetParam() == Over::tcp ? "127.0.0.1" : "");
+    EXPECT_EQ(spoke_from, "127.0.0.1");
     ASSERT_TRUE(asking.exchange(report(2), patience));
     EXPECT_EQ(received.size(), 2U);
     EXPECT_TRUE(doubts.empty());
 }
 
-TEST_P(Peer, AStrangerOfAnotherAuthorityIsRefused) {
+TEST_F(Peer, AStrangerOfAnotherAuthorityIsRefused) {
     serve();
     EXPECT_FALSE(is_answered(held(files("agent-1", "other"))));
     ASSERT_TRUE(is_doubted());
@@ -256,7 +231,7 @@ TEST_P(Peer, AStrangerOfAnotherAuthorityIsRefused) {
         << "one of ours is accepted";
 }
 
-TEST_P(Peer, AnExpiredCertificateIsRefusedInWords) {
+TEST_F(Peer, AnExpiredCertificateIsRefusedInWords) {
     serve();
     EXPECT_FALSE(is_answered(held(files("expired"))));
     ASSERT_TRUE(is_doubted());
@@ -265,7 +240,7 @@ TEST_P(Peer, AnExpiredCertificateIsRefusedInWords) {
     expect_untouched();
 }
 
-TEST_P(Peer, AnAgentSaysItselfThatItsCertificateWouldNotBeBelieved) {
+TEST_F(Peer, AnAgentSaysItselfThatItsCertificateWouldNotBeBelieved) {
     serve();
     const Failure expired = failure_of(client(files("expired")), report(1));
     EXPECT_EQ(expired.kind, FailureKind::refused);
@@ -284,7 +259,7 @@ TEST_P(Peer, AnAgentSaysItselfThatItsCertificateWouldNotBeBelieved) {
     }
 }
 
-TEST_P(Peer, AClientWithoutACertificateIsRefused) {
+TEST_F(Peer, AClientWithoutACertificateIsRefused) {
     serve();
     EXPECT_FALSE(is_answered({text_of(files("agent-0").ca), "", ""}));
     EXPECT_FALSE(http::fetch(request("http://"), patience)) << "nor is a client without TLS";
@@ -292,7 +267,7 @@ TEST_P(Peer, AClientWithoutACertificateIsRefused) {
     EXPECT_TRUE(client(files("agent-1")).exchange(report(1), patience));
 }
 
-TEST_P(Peer, AStrangerThatListensIsNotBelieved) {
+TEST_F(Peer, AStrangerThatListensIsNotBelieved) {
     serve();
     const Failure other = failure_of(client(files("agent-1", "other")), report(1));
     EXPECT_EQ(other.kind, FailureKind::refused);
@@ -300,7 +275,7 @@ TEST_P(Peer, AStrangerThatListensIsNotBelieved) {
     expect_untouched();
 }
 
-TEST_P(Peer, AnOlderTlsIsRefused) {
+TEST_F(Peer, AnOlderTlsIsRefused) {
     serve();
     const Pem own = held(files("agent-1"));
     EXPECT_TRUE(is_answered(own));
@@ -310,13 +285,13 @@ TEST_P(Peer, AnOlderTlsIsRefused) {
     }));
 }
 
-TEST_P(Peer, AServerWithAnExpiredCertificateIsNotBelieved) {
+TEST_F(Peer, AServerWithAnExpiredCertificateIsNotBelieved) {
     std::signal(SIGPIPE, SIG_IGN);
     const Judge credulous{[](const Shown&) { return true; }};
     Loop loop;
     bool asked = false;
     const std::string place =
-        GetParam() == Over::tcp ? "127.0.0.1:0" : "unix:" + (dir / "peer.sock").string();
+        "127.0.0.1:0";
     const auto listening = http::Server::start(
         loop, place,
         {.answer = [&](const http::Call&) { return asked = true, http::Page{}; },
@@ -324,8 +299,7 @@ TEST_P(Peer, AServerWithAnExpiredCertificateIsNotBelieved) {
          .body_max = report_size_max,
          .tls = [&] { return server_context(held(files("expired")), credulous); }});
     ASSERT_TRUE(listening) << listening.error().what;
-    address = GetParam() == Over::tcp ? Address(TcpPort{"127.0.0.1", (*listening)->port()})
-                                      : Address(UnixSocket{dir / "peer.sock"});
+    address = Address{"127.0.0.1", (*listening)->port()};
     std::thread runs([&] { loop.run(); });
     const Failure failure = failure_of(client(files("agent-2"), two, one), report(1));
     loop.stop();
@@ -336,7 +310,7 @@ TEST_P(Peer, AServerWithAnExpiredCertificateIsNotBelieved) {
 }
 
 // The handshake fails, so no HTTP of such a client is read.
-TEST_P(Peer, ACertificateThatIsNoAgentsIsRefused) {
+TEST_F(Peer, ACertificateThatIsNoAgentsIsRefused) {
     serve();
     for (const char* name : {"peer", "client"}) {
         const Failure failure = failure_of(client(files(name)), report(1));
@@ -349,7 +323,7 @@ TEST_P(Peer, ACertificateThatIsNoAgentsIsRefused) {
     expect_untouched();
 }
 
-TEST_P(Peer, AnAgentCannotSpeakForAnotherReplica) {
+TEST_F(Peer, AnAgentCannotSpeakForAnotherReplica) {
     serve();
     const Failure swapped = failure_of(client(files("agent-2"), one), report(1));
     EXPECT_EQ(swapped.kind, FailureKind::refused);
@@ -363,7 +337,7 @@ TEST_P(Peer, AnAgentCannotSpeakForAnotherReplica) {
     EXPECT_TRUE(received.empty());
 }
 
-TEST_P(Peer, AnotherAgentThatListensThereIsNotBelieved) {
+TEST_F(Peer, AnotherAgentThatListensThereIsNotBelieved) {
     serve();
     const Failure failure = failure_of(client(files("agent-1"), one, two), report(1));
     EXPECT_EQ(failure.kind, FailureKind::refused);
@@ -371,14 +345,14 @@ TEST_P(Peer, AnotherAgentThatListensThereIsNotBelieved) {
     expect_untouched();
 }
 
-TEST_P(Peer, AnotherLineageIsRefused) {
+TEST_F(Peer, AnotherLineageIsRefused) {
     serve();
     EXPECT_EQ(kind_of(client(files("agent-1")), report(1, 7, "beef")), FailureKind::refused);
     EXPECT_EQ(doubts, std::vector{Doubt::other_lineage});
     EXPECT_TRUE(received.empty());
 }
 
-TEST_P(Peer, AReportIsTakenOnceAndNeverAfterALaterOne) {
+TEST_F(Peer, AReportIsTakenOnceAndNeverAfterALaterOne) {
     serve();
     Client asking = client(files("agent-1"));
     ASSERT_TRUE(asking.exchange(report(5), patience));
@@ -388,7 +362,7 @@ TEST_P(Peer, AReportIsTakenOnceAndNeverAfterALaterOne) {
     EXPECT_EQ(received.size(), 1U);
 }
 
-TEST_P(Peer, AnotherLifeOfEitherSideConnectsAtOnce) {
+TEST_F(Peer, AnotherLifeOfEitherSideConnectsAtOnce) {
     serve();
     Client asking = client(files("agent-1"));
     ASSERT_TRUE(asking.exchange(report(5), patience));
@@ -402,7 +376,7 @@ TEST_P(Peer, AnotherLifeOfEitherSideConnectsAtOnce) {
     EXPECT_TRUE(doubts.empty());
 }
 
-TEST_P(Peer, AnAgentThatKnowsNoClusterYetGivesNoReport) {
+TEST_F(Peer, AnAgentThatKnowsNoClusterYetGivesNoReport) {
     knows = false;
     serve();
     Client asking = client(files("agent-1"));
@@ -412,7 +386,7 @@ TEST_P(Peer, AnAgentThatKnowsNoClusterYetGivesNoReport) {
     EXPECT_TRUE(received.empty());
 }
 
-TEST_P(Peer, TheNextReportGoesOutUnderTheCertificateThatIsThereThen) {
+TEST_F(Peer, TheNextReportGoesOutUnderTheCertificateThatIsThereThen) {
     serve();
     Client asking = client(files("agent-1"));
     const auto hold = [&](const char* name) {
@@ -428,7 +402,7 @@ TEST_P(Peer, TheNextReportGoesOutUnderTheCertificateThatIsThereThen) {
     EXPECT_TRUE(asking.exchange(report(3), patience));
 }
 
-TEST_P(Peer, AllCertificatesAreRenewedWithoutARestart) {
+TEST_F(Peer, AllCertificatesAreRenewedWithoutARestart) {
     const auto renew = [&](const char* name) {
         put(dir / "pki" / name, text_of(dir / "other" / name));
     };
@@ -451,7 +425,7 @@ TEST_P(Peer, AllCertificatesAreRenewedWithoutARestart) {
     EXPECT_EQ(doubts.front(), Doubt::other_ca) << "the old ones are a stranger's now";
 }
 
-TEST_P(Peer, AnAuthorityIsReplacedWithoutAGapWhileBothAreTrusted) {
+TEST_F(Peer, AnAuthorityIsReplacedWithoutAGapWhileBothAreTrusted) {
     serve();
     const std::string both = text_of(files("agent-0").ca) + text_of(files("agent-0", "other").ca);
     put(files("agent-0").ca, both);
@@ -460,7 +434,7 @@ TEST_P(Peer, AnAuthorityIsReplacedWithoutAGapWhileBothAreTrusted) {
     EXPECT_TRUE(client(files("agent-2", "other"), two).exchange(report(1), patience));
 }
 
-TEST_P(Peer, FilesInTheMiddleOfBeingReplacedInterruptNothing) {
+TEST_F(Peer, FilesInTheMiddleOfBeingReplacedInterruptNothing) {
     serve();
     Client asking = client(files("agent-1"));
     ASSERT_TRUE(asking.exchange(report(1), patience));
@@ -470,7 +444,7 @@ TEST_P(Peer, FilesInTheMiddleOfBeingReplacedInterruptNothing) {
     EXPECT_TRUE(asking.exchange(report(3), patience));
 }
 
-TEST_P(Peer, AnAgentThatDoesNotAnswerIsGivenUpAtTheDeadline) {
+TEST_F(Peer, AnAgentThatDoesNotAnswerIsGivenUpAtTheDeadline) {
     serve();
     Client asking = client(files("agent-1"));
     {
@@ -484,10 +458,10 @@ TEST_P(Peer, AnAgentThatDoesNotAnswerIsGivenUpAtTheDeadline) {
 }
 
 // A node that vanished sends nothing. A connection to it would wait for a quarter of an hour.
-TEST_P(PeerByTcp, AConnectionThatWentSilentIsGivenUp) {
+TEST_F(Peer, AConnectionThatWentSilentIsGivenUp) {
     serve();
-    test::Relay relay(std::get<TcpPort>(*address).number);
-    Client asking(TcpPort{"localhost", relay.port()}, files("agent-1"), one, zero);
+    test::Relay relay(address->port);
+    Client asking(Address{"localhost", relay.port()}, files("agent-1"), one, zero);
     ASSERT_TRUE(asking.exchange(report(1), patience));
     relay.silence();
     const auto unanswered = asking.exchange(report(2), milliseconds(200));
@@ -496,7 +470,7 @@ TEST_P(PeerByTcp, AConnectionThatWentSilentIsGivenUp) {
     EXPECT_TRUE(asking.exchange(report(3), patience)) << "the name leads to one that answers";
 }
 
-TEST_P(Peer, HandshakesThatNeverEndKeepNoAgentOut) {
+TEST_F(Peer, HandshakesThatNeverEndKeepNoAgentOut) {
     serve();
     Client asking = client(files("agent-1"));
     connect_idly(2 * http::connections_max);
@@ -509,7 +483,7 @@ TEST_P(Peer, HandshakesThatNeverEndKeepNoAgentOut) {
 }
 
 // A request of another kind, or from another release.
-TEST_P(Peer, WhatIsNoReportIsRefused) {
+TEST_F(Peer, WhatIsNoReportIsRefused) {
     serve();
     const Judge credulous{[](const Shown&) { return true; }};
     const auto status_of = [&](const std::function<void(http::Request&)>& change) {
@@ -527,18 +501,17 @@ TEST_P(Peer, WhatIsNoReportIsRefused) {
     EXPECT_TRUE(received.empty());
 }
 
-TEST_P(PeerByTcp, APortIsNotSharedWithAnother) {
+TEST_F(Peer, APortIsNotSharedWithAnother) {
     serve();
     const auto second = Server::start(*address, files("agent-0"), zero, handlers());
     ASSERT_FALSE(second);
     EXPECT_EQ(second.error().where, to_text(*address));
 }
 
-TEST(AddressText, IsASocketOrAHostAndItsPort) {
-    EXPECT_EQ(to_text(UnixSocket{"/d/peer-0.sock"}), "unix:/d/peer-0.sock");
-    EXPECT_EQ(to_text(TcpPort{"etcd-0.etcd.kube-system.svc", 2382}),
+TEST(AddressText, IsAHostAndItsPort) {
+    EXPECT_EQ(to_text(Address{"etcd-0.etcd.kube-system.svc", 2382}),
               "etcd-0.etcd.kube-system.svc:2382");
-    EXPECT_EQ(to_text(TcpPort{"::1", 2382}), "[::1]:2382");
+    EXPECT_EQ(to_text(Address{"::1", 2382}), "[::1]:2382");
 }
 
 // Requests that no client of this project would send.

@@ -1,14 +1,14 @@
-// What an agent needs of its place beyond the store's rules (store_test.cpp), on one machine and on
+// What an agent needs of its place beyond the store's rules (store_test.cpp), in files and on
 // a real API server. The last cases are those in which a pod differs.
 #include <gtest/gtest.h>
 
 #include <set>
 
 #include "adapters/machine/desired.hpp"
-#include "adapters/places/machine/machine_place.hpp"
 #include "adapters/places/pod/pod_place.hpp"
 #include "core/base/limits.hpp"
 #include "tests/contract/kube/api_server.hpp"
+#include "tests/support/file_place.hpp"
 
 namespace quorate::agent {
 namespace {
@@ -17,15 +17,12 @@ using kube::Json;
 using kube::test::patience;
 using kube::test::shared_server;
 
-class OnOneMachine {
+class InFiles {
   public:
     static constexpr bool needs_server = false;
 
     std::unique_ptr<Place> place(std::uint32_t self) const {
-        machine::Setup setup;
-        setup.tls = false;
-        return std::make_unique<machine::MachinePlace>(
-            layout_, machine::config_of(layout_, Ordinal{self}, setup), Warn());
+        return std::make_unique<test::FilePlace>(layout_, test::config_on_loopback(layout_, Ordinal{self}, 2379));
     }
     void desire(std::uint32_t replicas) const {
         std::filesystem::create_directories(layout_.cluster());
@@ -100,7 +97,7 @@ struct EachPlace : testing::Test {
     }
     Form form;
 };
-using PlaceForms = testing::Types<OnOneMachine, InPods>;
+using PlaceForms = testing::Types<InFiles, InPods>;
 TYPED_TEST_SUITE(EachPlace, PlaceForms);
 
 TYPED_TEST(EachPlace, GivesEveryReplicaAnAddressThatAllAgreeOn) {

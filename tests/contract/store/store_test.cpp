@@ -1,5 +1,5 @@
 // The objects that all agents share: the desired replicas, the cluster record and the lease of
-// authority. Each rule is tested on the files of one machine, on the Kubernetes API, on the
+// authority. Each rule is tested on the files that other tests use, on the Kubernetes API, on the
 // agreement of servers and on the simulator's store.
 #include <gtest/gtest.h>
 
@@ -8,47 +8,14 @@
 
 #include "adapters/kube/store.hpp"
 #include "adapters/machine/desired.hpp"
-#include "adapters/machine/lease.hpp"
-#include "adapters/machine/record.hpp"
 #include "adapters/servers/store.hpp"
 #include "sim/world/store.hpp"
 #include "tests/contract/kube/api_server.hpp"
 #include "tests/contract/store/two_servers.hpp"
+#include "tests/support/file_place.hpp"
 
 namespace quorate {
 namespace {
-
-class Files {
-  public:
-    static constexpr bool needs_server = false;
-
-    void desire(const Desired& desired) {
-        ASSERT_TRUE(machine::write_desired(dir_ / "desired", desired));
-    }
-    Desired desired() const { return **machine::read_desired(dir_ / "desired"); }
-
-    std::optional<Fence> acquire(std::uint8_t by, Span ttl) {
-        const auto fence = lease(by).acquire(ttl);
-        return fence ? std::optional(*fence) : std::nullopt;
-    }
-    bool renew(std::uint8_t by, Fence fence, Span ttl) {
-        return lease(by).renew(fence, ttl).has_value();
-    }
-    void release(std::uint8_t by, Fence fence) { ASSERT_TRUE(lease(by).release(fence)); }
-    bool holds(std::uint8_t by, Fence fence, Span margin) const {
-        return *lease(by).holds(fence, margin);
-    }
-
-    bool swap(const WriteRecord& write) {
-        return !machine::swap_record(dir_ / "record", dir_ / "lease", write)->conflict;
-    }
-    std::optional<ClusterRecord> record() const { return *machine::read_record(dir_ / "record"); }
-
-  private:
-    machine::Lease lease(std::uint8_t of) const { return {dir_ / "lease", Ordinal{of}}; }
-
-    test::TempDir dir_;
-};
 
 // Each agent has a RecordStore of its own.
 class OwnStores {
@@ -82,6 +49,24 @@ class OwnStores {
     }
 
     std::map<std::uint8_t, std::unique_ptr<RecordStore>> stores_;
+};
+
+class Files : public OwnStores {
+  public:
+    static constexpr bool needs_server = false;
+
+    Files() { std::filesystem::create_directory(layout_.cluster()); }
+    void desire(const Desired& desired) {
+        ASSERT_TRUE(machine::write_desired(layout_.desired(), desired));
+    }
+
+  private:
+    std::unique_ptr<RecordStore> open(Ordinal replica) const override {
+        return std::make_unique<test::FileStore>(layout_, replica);
+    }
+
+    test::TempDir dir_;
+    machine::Layout layout_{dir_.path()};
 };
 
 // The objects have names that no other test uses.

@@ -30,7 +30,7 @@ struct Certificates : Lifecycle {
     int let_in_by(const etcd::Tls& client) {
         int count = 0;
         for (int i = 0; i < replicas; ++i) {
-            const std::string url = "https://127.0.0.1:" + std::to_string(cluster().client_port(i));
+            const std::string url = cluster().client_url(i);
             const auto made = etcd::Client::create({url, ""}, client);
             if (made && std::holds_alternative<Revision>((*made)->put("let-in", "", seconds(10))))
                 ++count;
@@ -44,7 +44,7 @@ struct Certificates : Lifecycle {
     // Kills the command once it has made its request.
     void rotate_until_it_is_interrupted() {
         Process interrupted({quorate_binary(), "certificates", "rotate", "--ca", "--dir",
-                             cluster().layout().root()},
+                             cluster().layout().home()},
                             copies / "interrupted.log");
         cluster().await("the request", [&] { return cluster().record().operation.has_value(); });
     }
@@ -52,8 +52,8 @@ struct Certificates : Lifecycle {
     std::string refusals() {
         std::string found;
         for (std::uint32_t i = 0; i < replicas; ++i) {
-            for (const fs::path& log : {cluster().layout().etcd_log(Ordinal{i}),
-                                        cluster().layout().agent_log(Ordinal{i})}) {
+            for (const fs::path& log : {cluster().etcd_log(i),
+                                        cluster().agent_log(i)}) {
                 std::istringstream lines(text_of(log));
                 for (std::string line; std::getline(lines, line);)
                     for (const char* word : {"x509: ", "bad certificate", "unknown certificate",
@@ -68,7 +68,7 @@ struct Certificates : Lifecycle {
 };
 
 TEST_F(Certificates, AreReplacedWithTheirAuthorityWhileAClientWrites) {
-    form({.replicas = replicas, .policy = "parallel", .set = {}});
+    form({.replicas = replicas, .set = {}});
     const auto ids = cluster().member_ids(replicas);
     const etcd::Tls first = copy("first");
 
@@ -106,7 +106,7 @@ TEST_F(Certificates, AreReplacedWithTheirAuthorityWhileAClientWrites) {
 // The agents' clients could not connect with it, took all members for silent, and a person was
 // shown a rebuild, which stopped a cluster that served.
 TEST_F(Certificates, OfAForeignAuthorityMakeNoMemberSilent) {
-    form({.replicas = replicas, .policy = "parallel", .set = {}});
+    form({.replicas = replicas, .set = {}});
     const fs::path ca = cluster().layout().pki() / "ca.crt";
     const std::string own = text_of(ca);
     ASSERT_TRUE(pki::ensure_pki(copies / "other", {"127.0.0.1"}));

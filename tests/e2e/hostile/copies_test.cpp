@@ -23,7 +23,7 @@ struct Copies : Lifecycle {
     Ran on_the_copy(const std::vector<std::string>& words) {
         std::vector<std::string> all{quorate_binary()};
         all.insert(all.end(), words.begin(), words.end());
-        all.insert(all.end(), {"--dir", copies / cluster().layout().root().filename()});
+        all.insert(all.end(), {"--dir", copies / cluster().layout().home().filename()});
         return run(all);
     }
 
@@ -77,7 +77,7 @@ TEST_F(Copies, TakeNoCommandsForTheOriginal) {
     std::vector<pid_t> before;
     for (int i = 0; i < 3; ++i)
         before.push_back(cluster().agent_pid(i));
-    copy({cluster().layout().root()});
+    copy({cluster().layout().home()});
     const Ran down = on_the_copy({"down"});
     EXPECT_EQ(down.status, 0) << down.err;
     EXPECT_NE(down.out.find("nothing was running"), std::string::npos) << down.out;

@@ -31,8 +31,8 @@ struct FullDisk : Lifecycle {
     }
     // One replica, whose disk is as small as that.
     void begin(const std::string& size) {
-        form({.replicas = 1, .policy = "parallel", .set = {}, .before_start = [&](const auto& at) {
-                  own.emplace(at.root(), "size=" + size);
+        form({.replicas = 1, .set = {}, .before_start = [&](const auto& at) {
+                  own.emplace(at.home(), "size=" + size);
               }});
         stop_writing_and_settle(1);
         put_large("then");
@@ -110,7 +110,7 @@ TEST_F(FullDisk, OfAStoreDelaysAContinuousBackup) {
     std::optional<Ballast> ballast(std::in_place, dir / "backups", 2 * mib);
     // The disk of the cluster is too small for a spool as well.
     const test::Process follower({quorate_binary(), "backup", "follow", store, "--dir",
-                                  cluster().layout().root(), "--spool", cluster().layout().spool()},
+                                  cluster().layout().home(), "--spool", cluster().layout().spool()},
                                  log);
     await_line(full, 1);
     EXPECT_TRUE(stored().empty());
@@ -136,7 +136,7 @@ TEST_F(FullDisk, OfTemporaryFilesIsNamed) {
     begin("400m");
     const test::Mount small(dir / "small", "size=1m");
     const fs::path keys = cluster().layout().pki();
-    const std::string url = "https://127.0.0.1:" + std::to_string(cluster().client_port(0));
+    const std::string url = cluster().client_url(0);
     const auto with_small = [&](std::vector<std::string> words) {
         words.insert(words.begin(),
                      {"env", "TMPDIR=" + (dir / "small").string(), quorate_binary()});
@@ -160,7 +160,7 @@ TEST_F(FullDisk, OfAVolumeKeepsTodaysDataInARestore) {
     ASSERT_EQ(made.status, 0) << made.err;
     const std::uint64_t size = nlohmann::json::parse(made.out)["db_bytes"];
     put("word", "now");
-    const fs::path disk = cluster().layout().root();
+    const fs::path disk = cluster().layout().home();
     const auto plan = [&] {
         return cluster().command({"restore", "plan", store, "--output", "json"});
     };
@@ -201,7 +201,7 @@ TEST_F(FullDisk, BeginsNoClusterFromASnapshot) {
     ASSERT_EQ(cluster().command({"snapshot", "create", store}).status, 0);
     cluster().stop_all();
     fs::remove_all(cluster().volume(0));
-    const fs::path disk = cluster().layout().root();
+    const fs::path disk = cluster().layout().home();
     for (const std::uint64_t left : {std::uint64_t{0}, 100 * mib, 160 * mib}) {
         SCOPED_TRACE(std::to_string(left) + " bytes are free");
         const Ballast ballast(disk, left);

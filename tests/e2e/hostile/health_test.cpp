@@ -46,8 +46,8 @@ struct Health : Lifecycle {
         EXPECT_NE(cluster().command({"wait", "--for", "steady", "--timeout", "100ms"}).status, 0);
     }
     std::string page(int replica, const std::string& path) {
-        const std::string port = std::to_string(cluster().ports(replica).metrics);
-        const auto answer = http::fetch({.url = "http://127.0.0.1:" + port + path}, seconds(30));
+        const std::string port = std::to_string(cluster().ports().pages);
+        const auto answer = http::fetch({.url = "http://" + Cluster::host(replica) + ":" + port + path}, seconds(30));
         return answer ? answer->body : "";
     }
     void type_command_of(const nlohmann::json& found, const std::string& before = "") {
@@ -314,7 +314,7 @@ struct FrozenDisk : Health, testing::WithParamInterface<const char*> {
     void form_with_the_disk_at(const char* folder) {
         Cluster::Options options = replicas(3);
         options.before_start = [this, folder](const machine::Layout& layout) {
-            root = layout.root();
+            root = layout.home();
             fs::create_directories(mounts.emplace_back(root / folder));
             ASSERT_EQ(run({"mount", "--bind", mounts.front(), mounts.back()}).status, 0);
             fs::permissions(mounts.back(), fs::perms::owner_all);
@@ -367,13 +367,13 @@ TEST_P(FrozenDisk, IsNamedWhileDownWaitsForIt) {
     cluster().start();
     cluster().await_steady(3);
 }
-INSTANTIATE_TEST_SUITE_P(Volume, FrozenDisk, testing::Values("replica-2"));
-INSTANTIATE_TEST_SUITE_P(LongEtcdOnly, FrozenDisk, testing::Values("replica-2/etcd"));
+INSTANTIATE_TEST_SUITE_P(Volume, FrozenDisk, testing::Values("server-2/replica-2"));
+INSTANTIATE_TEST_SUITE_P(LongEtcdOnly, FrozenDisk, testing::Values("server-2/replica-2/etcd"));
 
 using StalledDisk = FrozenDisk;
 
 TEST_F(StalledDisk, OfAMemberThatTheQuorumNeedsIsNoReasonToRestartIt) {
-    form_with_the_disk_at("replica-2/etcd");
+    form_with_the_disk_at("server-2/replica-2/etcd");
     stop_writing_and_settle(3);
     const pid_t agent = cluster().agent_pid(2);
     const int other = cluster().leader() == 0 ? 1 : 0;  // an election would need the frozen disk
@@ -397,7 +397,7 @@ TEST_F(StalledDisk, OfAMemberThatTheQuorumNeedsIsNoReasonToRestartIt) {
 using FailingDisk = FrozenDisk;
 
 TEST_F(FailingDisk, IsNamedAlthoughTheAgentCannotRun) {
-    form_with_the_disk_at("replica-2");
+    form_with_the_disk_at("server-2/replica-2");
     constexpr unsigned long ext4_shutdown = 0x8004587d;  // EXT4_IOC_SHUTDOWN
     const FileDescriptor disk(::open(mounts.front().c_str(), O_RDONLY | O_CLOEXEC));
     std::uint32_t flags = 0;

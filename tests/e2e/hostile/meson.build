@@ -1,5 +1,5 @@
 # Strangers and accidents affect a running cluster while a client writes.
-hostile_tests = executable('hostile', 'certificates_test.cpp', 'copies_test.cpp', 'network_test.cpp', 'record_test.cpp', 'reports_test.cpp',
+hostile_tests = executable('hostile', 'certificates_test.cpp', 'copies_test.cpp', 'network_test.cpp', 'reports_test.cpp',
   'full_disk_test.cpp', 'storage_test.cpp', 'migration_test.cpp',
   'health_test.cpp',
   include_directories: root, override_options: together, link_with: [e2e_support, adapters_agent, adapters_pki],

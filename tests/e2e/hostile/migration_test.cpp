@@ -22,13 +22,13 @@ INSTANTIATE_TEST_SUITE_P(Long, MigrationOnFullDisk,
                          [](const auto& moment) { return name_of(moment.param); });
 
 TEST_P(MigrationOnFullDisk, LeavesTheSourceServing) {
-    plan({.replicas = 1, .policy = "parallel", .set = {}, .before_start = [&](const auto& at) {
-              disk.emplace(at.root(), "size=1g");
+    plan({.replicas = 1, .set = {}, .before_start = [&](const auto& at) {
+              disk.emplace(at.home(), "size=1g");
           }});
     start_apply();
     hold_at(GetParam());
     {
-        const Ballast ballast(cluster->layout().root(), 0);
+        const Ballast ballast(cluster->layout().home(), 0);
         EXPECT_EQ(await_apply(), 1);
         expect_source_serves();
     }

@@ -33,20 +33,20 @@ struct Network : Lifecycle {
     static void SetUpTestSuite() { process::raise_limit_of_open_files(); }
 
     void form_with_ports() {
-        form({.replicas = replicas, .set = {"peers_over=tcp"}, .run_by = with_1024_open_files});
+        form({.replicas = replicas, .set = {}, .run_by = with_1024_open_files});
     }
     // Half of them send something, the others nothing.
-    void connect_idly(std::uint16_t port, int count) {
+    void connect_idly(int replica, std::uint16_t port, int count) {
         for (int i = 0; i < count; ++i) {
             boost::system::error_code refused;
-            idle.emplace_back(loop).connect({boost::asio::ip::address_v4::loopback(), port},
+            idle.emplace_back(loop).connect({boost::asio::ip::make_address(Cluster::host(replica)), port},
                                             refused);
             if (i % 2 == 0) boost::asio::write(idle.back(), boost::asio::buffer("G", 1), refused);
         }
     }
     http::Response page(int replica, const std::string& path) {
-        const std::string port = std::to_string(cluster().ports(replica).metrics);
-        auto got = http::fetch({"http://127.0.0.1:" + port + path}, long_enough);
+        const std::string port = std::to_string(cluster().ports().pages);
+        auto got = http::fetch({"http://" + Cluster::host(replica) + ":" + port + path}, long_enough);
         EXPECT_TRUE(got) << "replica " << replica << ", " << path << ": " << got.error().what;
         return got.value_or(http::Response{});
     }
@@ -72,7 +72,7 @@ struct Network : Lifecycle {
             pids.push_back(cluster().etcd_pid(i));
         return pids;
     }
-    std::filesystem::path pki(const std::string& file) { return cluster().layout().pki() / file; }
+    std::filesystem::path pki(const std::string& file) { return cluster().server(1).pki() / file; }
 
     boost::asio::io_context loop;
     std::vector<tcp::socket> idle;
@@ -82,14 +82,14 @@ TEST_F(Network, IdleConnectionsKeepNoProbeAndNoReportOut) {
     form_with_ports();
     const std::vector<pid_t> before = etcds();
     for (int i = 0; i < replicas; ++i) {
-        connect_idly(cluster().ports(i).metrics, 1000);
-        connect_idly(cluster().ports(i).agent, 1020);
+        connect_idly(i, cluster().ports().pages, 1000);
+        connect_idly(i, cluster().ports().reports, 1020);
     }
     for (int round = 0; round < 30; ++round)
         for (int i = 0; i < replicas; ++i) {
             EXPECT_EQ(page(i, "/livez").status, 200U);
             page(i, "/readyz");
-            connect_idly(cluster().ports(i).metrics, 34);  // closed connections are opened again
+            connect_idly(i, cluster().ports().pages, 34);  // closed connections are opened again
         }
     expect_reports_to_go_on();
     idle.clear();
@@ -100,7 +100,7 @@ TEST_F(Network, IdleConnectionsKeepNoProbeAndNoReportOut) {
 
 TEST_F(Network, AClientsCertificateOpensThePortOfClientsAlone) {
     form_with_ports();
-    const machine::Ports ports = cluster().ports(0);
+    const servers::Ports ports = cluster().ports();
     const auto members = [&](const std::string& name) {
         http::Request request{"https://127.0.0.1:" + std::to_string(ports.peer) + "/members"};
         request.tls = http::ClientFiles{pki("ca.crt"), pki(name + ".crt"), pki(name + ".key")};

@@ -15,7 +15,7 @@ namespace {
 struct FalseReports : Lifecycle {
     // Reports with the certificate of replica 1's agent.
     void claim_that_others_reached_further() {
-        const auto pki = [&](const char* file) { return cluster().layout().pki() / file; };
+        const auto pki = [&](const char* file) { return cluster().server(1).pki() / file; };
         const ClusterRecord record = cluster().record();
         PeerReport report;
         report.lineage = report.founded = record.lineage;

@@ -37,7 +37,7 @@ TEST_F(PowerCut, ThreeThatStartAsOneLoseNothing) {
 }
 
 TEST_F(LongPowerCut, FiveOnTheirWayToTwoGoOn) {
-    form({.replicas = 5, .policy = "parallel", .set = {}});
+    form({.replicas = 5, .set = {}});
     const std::string last = cluster().member_id(4);
     cluster().scale(2);
     cluster().await("the first removal", [&] { return cluster().member_id(4) != last; });
@@ -119,14 +119,14 @@ struct OwnDisk : Lifecycle {
 // Replica 1's is a mount. Replica 2's is a link to a disk that is too small for two copies.
 TEST_F(OwnDisk, ReplicasComeBackOnTheirDisksAndOldDataGivesWay) {
     const auto mount = [this](const machine::Layout& layout) {
-        root = layout.root();
+        root = layout.home();
         fs::create_directory(root / "lost+found");
-        disks.emplace_back(layout.replica(Ordinal{1}) / "etcd");
+        disks.emplace_back(layout.of_replica(Ordinal{1}).replica(Ordinal{1}) / "etcd");
         disks.emplace_back(elsewhere / "small", "size=340m");
-        fs::create_directories(layout.replica(Ordinal{2}));
-        fs::create_directory_symlink(elsewhere / "small", layout.replica(Ordinal{2}) / "etcd");
+        fs::create_directories(layout.of_replica(Ordinal{2}).replica(Ordinal{2}));
+        fs::create_directory_symlink(elsewhere / "small", layout.of_replica(Ordinal{2}).replica(Ordinal{2}) / "etcd");
     };
-    form({.replicas = 3, .policy = "parallel", .set = {}, .before_start = mount});
+    form({.replicas = 3, .set = {}, .before_start = mount});
     cluster().scale(1);
     cluster().await_steady(1);
     cluster().scale(3);
@@ -153,11 +153,10 @@ TEST_F(OwnDisk, ReplicasComeBackOnTheirDisksAndOldDataGivesWay) {
 
 TEST_F(OwnDisk, OneThatIsFullOfLeftoversIsEmptiedAndFilledAnew) {
     form({.replicas = 3,
-          .policy = "parallel",
           .set = {"unresponsive_after=10s"},
           .before_start = [this](const auto& layout) {
-              root = layout.root();
-              disks.emplace_back(layout.replica(Ordinal{1}) / "etcd", "size=400m");
+              root = layout.home();
+              disks.emplace_back(layout.of_replica(Ordinal{1}).replica(Ordinal{1}) / "etcd", "size=400m");
           }});
     const std::string id = cluster().member_id(1);
     std::ofstream leftovers(etcd_of(1) / "member" / "snap" / "1.snap.broken");

@@ -66,7 +66,7 @@ TEST_F(Promise, ACloneOfAnotherReplicasVolumeIsSetAside) {
 // README: Swapped and cloned volumes are detected
 TEST_F(Promise, AVolumeRolledBackToAnOlderCopyIsSetAside) {
     const std::string id = form().member_id(1);
-    const fs::path older = cluster().layout().root() / "older";
+    const fs::path older = cluster().layout().home() / "older";
     cluster().while_dead({1}, [&] { copy(cluster().volume(1), older); });
     cluster().await_steady(3);
     EXPECT_EQ(cluster().member_id(1), id) << "the copy alone changes nothing";

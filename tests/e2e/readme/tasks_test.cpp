@@ -9,7 +9,7 @@ using Task = Readme;
 
 TEST_F(Task, TryBreakingItWorksAsPrinted) {
     const std::string id = form().member_id(1);
-    std::filesystem::create_directory_symlink(cluster().layout().root(), scratch / "quorate-data");
+    std::filesystem::create_directory_symlink(cluster().layout().home(), scratch / "quorate-data");
     std::string script = "cd \"$0\"\n";
     for (const std::string& command : readme_commands("Try breaking it"))
         script += command + "\n";
@@ -33,7 +33,7 @@ TEST_F(Task, EtcdctlReachesAllMembersThroughClientEnv) {
                              " && etcdctl member list"});
     EXPECT_EQ(ran.status, 0) << ran.err;
     EXPECT_TRUE(says(ran.out, "hand")) << ran.out;
-    EXPECT_TRUE(says(ran.out, "quorate-2")) << ran.out;
+    EXPECT_TRUE(says(ran.out, "server-2")) << ran.out;
 
     const Ran example =
         run({"/bin/bash", "-c", R"sh(cd "$1" && . "$0" && eval "$(sed -n 's/^#   //p' "$0")")sh",

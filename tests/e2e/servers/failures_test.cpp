@@ -275,7 +275,7 @@ TEST_F(LongFailingServers, BlameNoInputIfACommandHoldsTheirLock) {
     form(1);
     Machine& a = at('a');
     a.power_off();
-    a.start({}, {"flock", "--shared", a.layout().up_lock()});
+    a.start({}, {"flock", "--shared", a.layout().run_lock()});
     EXPECT_EQ(a.server().await_exit(), 1) << a.said();
 }
 

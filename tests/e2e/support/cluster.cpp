@@ -6,7 +6,6 @@
 #include <stdexcept>
 
 #include "adapters/etcd/tls.hpp"
-#include "adapters/machine/file_lock.hpp"
 #include "adapters/peer/client.hpp"
 #include "adapters/process/pid_file.hpp"
 #include "core/base/limits.hpp"
@@ -65,7 +64,7 @@ const xv::Release* etcd_release(std::string name) {
 // --- Start and end -----------------------------------------------------------------------------
 
 Cluster::Cluster(Options options)
-    : options_(std::move(options)), layout_(dir_.path()), desired_(options_.replicas) {
+    : options_(std::move(options)), layout_(dir_.path(), Ordinal{0}), desired_(options_.replicas) {
     try {
         use_etcd(options_.etcd);
         if (options_.lone_etcd) {
@@ -93,7 +92,6 @@ void Cluster::start(const Words& more) {
     std::vector<std::string> words = {quorate_binary(), "up",
                                       "--dir",          dir_.path(),
                                       "--replicas",     std::to_string(desired_),
-                                      "--policy",       options_.policy,
                                       "--etcd",         etcd_,
                                       "--port-base",    std::to_string(ports_.base())};
     std::vector<std::string> assignments = short_timings;
@@ -195,12 +193,12 @@ nlohmann::json Cluster::await_parked() {
 
 // Reads the files, not the status: a busy agent may answer late.
 pid_t Cluster::agent_pid(int ordinal) const {
-    const auto found = process::read_pid_file(layout_.agent_pid(ordinal_of(ordinal)));
+    const auto found = process::read_pid_file(server(ordinal).agent_pid(ordinal_of(ordinal)));
     return found && alive(found->pid) ? found->pid : 0;
 }
 
 pid_t Cluster::etcd_pid(int ordinal) const {
-    const auto found = process::read_pid_file(layout_.etcd_pid(ordinal_of(ordinal)));
+    const auto found = process::read_pid_file(server(ordinal).etcd_pid(ordinal_of(ordinal)));
     return found && alive(found->pid) ? found->pid : 0;
 }
 
@@ -218,10 +216,13 @@ int Cluster::leader() const {
 }
 
 ClusterRecord Cluster::record() const {
-    auto record = machine::read_record(layout_.record());
-    if (!record) throw std::runtime_error(record.error().what);
-    if (!*record) throw std::runtime_error("there is no cluster record");
-    return **record;
+    std::optional<ClusterRecord> newest;
+    for (std::uint32_t i = 0; i < limits::replicas_max; ++i)
+        if (const auto copy = machine::read_record(server(i).record()).value_or(std::nullopt);
+            copy && (!newest || newest->revision < copy->revision))
+            newest = copy;
+    if (!newest) throw std::runtime_error("there is no cluster record");
+    return *newest;
 }
 
 std::vector<std::string> Cluster::set_aside(int ordinal) const {
@@ -297,9 +298,10 @@ std::string Cluster::picture() const {
     text << "\n--- decisions\n" << command({"explain", "--last", "30"}).out;
     text << "\n--- up\n" << text_of(dir_ / "test-up.log", 2'000);
     for (std::uint32_t i = 0; i < limits::replicas_max; ++i) {
-        if (!fs::exists(layout_.replica(Ordinal{i}))) continue;
-        text << "\n--- agent " << i << "\n" << text_of(layout_.agent_log(Ordinal{i}), 5'000);
-        text << "\n--- etcd " << i << "\n" << text_of(layout_.etcd_log(Ordinal{i}), 1'500);
+        if (!fs::exists(server(i).root())) continue;
+        text << "\n--- server " << i << "\n" << text_of(server(i).server_log(), 1'500);
+        text << "\n--- agent " << i << "\n" << text_of(agent_log(i), 5'000);
+        text << "\n--- etcd " << i << "\n" << text_of(etcd_log(i), 1'500);
     }
     text << "\n--- record\n" << text_of(layout_.record());
     return text.str();
@@ -318,9 +320,6 @@ std::vector<pid_t> Cluster::suspend(const std::vector<int>& ordinals) {
     for (const int ordinal : ordinals)
         for (const pid_t pid : processes_of(ordinal))
             pids.push_back(pid);
-    const auto record = machine::FileLock::wait(layout_.record().string() + ".lock");
-    const auto lease = machine::FileLock::wait(layout_.lease().string() + ".lock");
-    if (!record || !lease) throw std::runtime_error("the cluster's files cannot be locked");
     for (const pid_t pid : pids)
         ::kill(pid, SIGSTOP);
     await("their stop", [&] { return std::ranges::all_of(pids, stands_still); });
@@ -330,7 +329,7 @@ std::vector<pid_t> Cluster::suspend(const std::vector<int>& ordinals) {
 std::vector<pid_t> Cluster::processes_of(int ordinal) const {
     // The agent comes first, because it would start etcd again after its death.
     std::vector<pid_t> pids;
-    if (const auto agent = process::read_pid_file(layout_.agent_pid(ordinal_of(ordinal))))
+    if (const auto agent = process::read_pid_file(server(ordinal).agent_pid(ordinal_of(ordinal))))
         pids.push_back(agent->pid);
     for (const pid_t pid : processes_about(volume(ordinal).string() + "/"))
         pids.push_back(pid);
@@ -347,7 +346,7 @@ void Cluster::while_dead(const std::vector<int>& ordinals, const std::function<v
     const bool dead = kill_until_none([&] {
         std::vector<pid_t> pids;
         for (const int ordinal : ordinals)
-            std::ranges::copy_if(processes_of(ordinal), std::back_inserter(pids), alive);
+            std::ranges::copy_if(processes_about(server(ordinal).root()), std::back_inserter(pids), alive);
         return pids;
     });
     if (dead) change();
@@ -355,19 +354,10 @@ void Cluster::while_dead(const std::vector<int>& ordinals, const std::function<v
     if (!dead) throw std::runtime_error("a killed process lives" + picture());
 }
 
-machine::Ports Cluster::ports(int ordinal) const {
-    return machine::ports_of(ports_.base(), ordinal_of(ordinal));
-}
-
-peer::Address Cluster::peer_address(int ordinal) const {
-    const bool tcp =
-        std::find(options_.set.begin(), options_.set.end(), "peers_over=tcp") != options_.set.end();
-    if (!tcp) return peer::UnixSocket{layout_.peer_socket(ordinal_of(ordinal))};
-    return peer::TcpPort{"127.0.0.1", ports(ordinal).agent};
-}
+peer::Address Cluster::peer_address(int ordinal) const { return {host(ordinal), ports().reports}; }
 
 LogIndex Cluster::remembered(int ordinal) const {
-    const fs::path pki = layout_.pki();
+    const fs::path pki = server(2).pki();
     peer::Client asking(peer_address(0), {pki / "ca.crt", pki / "agent-2.crt", pki / "agent-2.key"},
                         Ordinal{2}, Ordinal{0});
     PeerReport nothing;
@@ -381,9 +371,8 @@ LogIndex Cluster::remembered(int ordinal) const {
 }
 
 std::unique_ptr<etcd::Client> Cluster::client(int ordinal) const {
-    const std::string host = "https://127.0.0.1:";
     auto client = etcd::Client::create(
-        {host + std::to_string(ports(ordinal).client), host + std::to_string(ports(ordinal).peer)},
+        {client_url(ordinal), servers::url_of(host(ordinal), ports().peer)},
         etcd::Tls{layout_.pki() / "ca.crt", layout_.pki() / "client.crt",
                   layout_.pki() / "client.key"});
     if (!client) throw std::runtime_error(client.error().what + ": " + client.error().where);
@@ -413,7 +402,7 @@ std::unique_ptr<etcd::Client> Cluster::serving_client() const {
 std::string Cluster::unreplayable() const {
     std::string problems;
     for (std::uint32_t i = 0; i < limits::replicas_max; ++i) {
-        const fs::path journal = layout_.journal(Ordinal{i});
+        const fs::path journal = server(i).journal(Ordinal{i});
         if (!fs::exists(journal)) continue;
         const Ran ran = run({quorate_binary(), "replay", journal});
         if (ran.status != 0)

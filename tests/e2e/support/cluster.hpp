@@ -1,4 +1,4 @@
-// `quorate up` as a person runs it: the built program, its agents and real etcd on free ports, in a
+// `quorate up` as a person runs it: the built program, its servers and real etcd on free ports, in a
 // directory of its own that is removed at the end. Tests read its state with `quorate status`, and
 // disturb it from outside with signals and by changing files.
 #pragma once
@@ -37,7 +37,6 @@ class Cluster {
     using Words = std::vector<std::string>;
     struct Options {
         int replicas = 3;
-        std::string policy = "parallel";
         std::vector<std::string> set;  // KEY=VALUE, in addition to the short timings of all tests
         std::string etcd = {};   // a release, for cases that run several; else the one under test
         bool lone_etcd = false;  // runs a copy of etcd without the tools beside it
@@ -48,8 +47,12 @@ class Cluster {
     explicit Cluster(Options options);  // returns when it is steady and the record has all members
     ~Cluster();
 
-    const machine::Layout& layout() const { return layout_; }
-    std::filesystem::path volume(int ordinal) const { return layout_.replica(ordinal_of(ordinal)); }
+    const machine::Layout& layout() const { return layout_; }  // of server 0
+    machine::Layout server(std::int64_t ordinal) const { return layout_.of_replica(ordinal_of(ordinal)); }
+    std::filesystem::path volume(std::int64_t ordinal) const { return server(ordinal).replica(ordinal_of(ordinal)); }
+    std::filesystem::path agent_log(std::int64_t ordinal) const { return server(ordinal).agent_log(ordinal_of(ordinal)); }
+    std::filesystem::path etcd_log(std::int64_t ordinal) const { return server(ordinal).etcd_log(ordinal_of(ordinal)); }
+    std::filesystem::path agent_lock(std::int64_t ordinal) const { return server(ordinal).agent_lock(ordinal_of(ordinal)); }
     disk::Volume disk(int ordinal) const { return disk::Volume{volume(ordinal)}; }
     // Names in the replica's set-aside directory, oldest first.
     std::vector<std::string> set_aside(int ordinal) const;
@@ -64,7 +67,7 @@ class Cluster {
     pid_t agent_pid(int ordinal) const;        // 0 while there is none
     pid_t etcd_pid(int ordinal) const;
     int leader() const;  // waits until there is one
-    ClusterRecord record() const;
+    ClusterRecord record() const;  // the newest copy that a server has
     // What agent 0 remembers of a replica, as it reports it to any agent that starts.
     LogIndex remembered(int ordinal) const;
     std::vector<pid_t> processes_of(int ordinal) const;  // its agent and its etcd
@@ -81,7 +84,7 @@ class Cluster {
     // The key, which was written before, is in the replica's db file also after a kill.
     void await_committed(int ordinal, const std::string& key);
     std::string picture() const;  // status, decisions and log tails, for failures
-    std::string said() const { return text_of(layout_.root() / "test-up.log"); }  // from `up`
+    std::string said() const { return text_of(dir_ / "test-up.log"); }  // from `up`
 
     // --- Changes ------------------------------------------------------------------------------
     void start(const Words& more = {});         // more arguments of `up`, for this start only
@@ -96,17 +99,17 @@ class Cluster {
     void kill_etcd(int ordinal);
     void kill_agent(int ordinal);  // its etcd keeps running
     void signal_agent(int ordinal, int signal);
-    // Sends SIGSTOP to their agents and etcds at a moment when none holds a lock: other agents kill
-    // a stopped holder. Returns the processes.
+    // Sends SIGSTOP to their agents and etcds, but not to their servers. Returns the processes.
     std::vector<pid_t> suspend(const std::vector<int>& ordinals);
-    // The replicas are killed, then changed, and only then started again by `up`.
+    // Their servers, agents and etcds are killed, then changed, and only then started again by `up`.
     void while_dead(const std::vector<int>& ordinals, const std::function<void()>& change);
 
     std::unique_ptr<etcd::Client> client(int ordinal) const;
     std::unique_ptr<etcd::Client> serving_client() const;
     Writer::Clients clients(int replicas) const;
-    machine::Ports ports(int ordinal) const;
-    int client_port(int ordinal) const { return ports(ordinal).client; }
+    servers::Ports ports() const { return servers::Ports(ports_.base()); }  // of each server
+    static std::string host(int ordinal) { return servers::loopback_address(ordinal_of(ordinal)); }
+    std::string client_url(int ordinal) const { return servers::url_of(host(ordinal), ports().client); }
     peer::Address peer_address(int ordinal) const;  // where its agent accepts reports
     std::filesystem::path etcd() const { return etcd_; }
 
@@ -114,7 +117,7 @@ class Cluster {
     std::string unreplayable() const;
 
   private:
-    static Ordinal ordinal_of(int number) { return Ordinal{static_cast<std::uint32_t>(number)}; }
+    static Ordinal ordinal_of(std::int64_t number) { return Ordinal{static_cast<std::uint32_t>(number)}; }
 
     bool end_all();  // false: a process outlived its kill
 

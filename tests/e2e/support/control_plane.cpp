@@ -65,8 +65,7 @@ void ControlPlane::start_api_server(const Cluster& cluster, std::vector<std::str
     const fs::path pki = cluster.layout().pki();
     std::string servers;
     for (const auto& [replica, entry] : cluster.record().replicas)
-        servers += (servers.empty() ? "https://127.0.0.1:" : ",https://127.0.0.1:") +
-                   std::to_string(cluster.client_port(static_cast<int>(replica.value)));
+        servers += (servers.empty() ? "" : ",") + cluster.client_url(static_cast<int>(replica.value));
     more.insert(more.end(),
                 {"--etcd-servers=" + servers, "--etcd-cafile=" + (pki / "ca.crt").string(),
                  "--etcd-certfile=" + (pki / "client.crt").string(),

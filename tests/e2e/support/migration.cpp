@@ -45,7 +45,7 @@ bool await_suspension(pid_t pid) {
 Keys keys_of_member(const Cluster& cluster, int ordinal, std::int64_t at) {
     const std::filesystem::path pki = cluster.layout().pki();
     return keys_of({"env", "ETCDCTL_API=3", "etcdctl", "--endpoints",
-                    "https://127.0.0.1:" + std::to_string(cluster.client_port(ordinal)), "--cacert",
+                    cluster.client_url(ordinal), "--cacert",
                     pki / "ca.crt", "--cert", pki / "client.crt", "--key", pki / "client.key",
                     "--rev=" + std::to_string(at)});
 }
@@ -92,7 +92,7 @@ nlohmann::json migration_status(const Cluster& cluster) {
 }
 
 pid_t migration_pid(const Cluster& cluster) {
-    for (const pid_t pid : processes_about(cluster.layout().root())) {
+    for (const pid_t pid : processes_about(cluster.layout().home())) {
         std::string words = text_of("/proc/" + std::to_string(pid) + "/cmdline");
         std::ranges::replace(words, '\0', ' ');
         if (words.find(" migrate run ") != std::string::npos) return pid;
@@ -205,7 +205,7 @@ Cluster::Words MigrationUnderLoad::apply_command(const std::string& first) const
             "--then",
             first + " && touch " + switched().string(),
             "--dir",
-            cluster->layout().root()};
+            cluster->layout().home()};
 }
 
 void MigrationUnderLoad::start_apply(const std::string& first) {

@@ -61,7 +61,7 @@ class MigrationUnderLoad : public testing::Test {
     virtual DatabaseKind source_kind() const { return DatabaseKind::sqlite; }
 
     // Forms the new cluster, plans the migration, and starts the load.
-    void plan(Cluster::Options options = {.replicas = 1, .policy = "parallel", .set = {}});
+    void plan(Cluster::Options options = {.replicas = 1, .set = {}});
     // Starts `apply` with --then. The cluster's process for it is suspended before its first step.
     // `first`: shell code that --then runs before it marks the clients as switched.
     void start_apply(const std::string& first = "true");

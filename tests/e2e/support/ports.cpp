@@ -4,8 +4,6 @@
 #include <stdexcept>
 #include <string>
 
-#include "adapters/machine/layout.hpp"
-#include "core/base/limits.hpp"
 #include "tests/support/free_port.hpp"
 
 namespace quorate::e2e {
@@ -17,11 +15,8 @@ constexpr std::uint16_t last = 32'000;
 constexpr std::uint16_t range = 100;
 
 bool all_free(std::uint16_t base) {
-    for (std::uint32_t i = 0; i < limits::replicas_max; ++i) {
-        const machine::Ports ports = machine::ports_of(base, Ordinal{i});
-        for (const std::uint16_t port : {ports.client, ports.peer, ports.metrics, ports.agent})
-            if (!test::port_is_unused(port)) return false;
-    }
+    for (std::uint16_t port = base; port <= servers::Ports(base).reports; ++port)
+        if (!test::port_is_unused(port, INADDR_ANY)) return false;
     return true;
 }
 

@@ -1,4 +1,4 @@
-// A range of ports of 127.0.0.1 for one cluster. Other tests on this machine cannot use it while
+// A range of loopback ports for one cluster. Other tests on this machine cannot use it while
 // the object exists.
 #pragma once
 
@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "adapters/machine/file_lock.hpp"
+#include "adapters/servers/network.hpp"
 
 namespace quorate::e2e {
 

@@ -20,7 +20,7 @@ struct RollingRestart : Lifecycle {
     Process begin(Words words) {
         const OperationId before = operation().id;
         words.insert(words.begin(), quorate_binary());
-        words.insert(words.end(), {"--dir", cluster().layout().root()});
+        words.insert(words.end(), {"--dir", cluster().layout().home()});
         Process command(words, scratch / "command.log");
         if (!eventually([&] { return operation().id != before; }))
             throw std::runtime_error("no request came: " + text_of(scratch / "command.log"));

@@ -211,17 +211,6 @@ TEST(Await, TheNumberMustBeTheDesiredOne) {
     EXPECT_FALSE(has_come({"steady", 5}, status));
 }
 
-TEST(Ordered, TheNextMayStartWhenThisOneIsReadyOrCanGoNoFurtherAlone) {
-    AgentStatus reported = answers(3)[0];
-    EXPECT_TRUE(next_may_start(status_text(reported)));
-    reported.self.ready = false;
-    EXPECT_FALSE(next_may_start(status_text(reported)));
-    reported.self.agent->awaits_peers = true;
-    EXPECT_TRUE(next_may_start(status_text(reported)));
-    EXPECT_FALSE(next_may_start("{}"));
-    EXPECT_FALSE(next_may_start("not JSON"));
-}
-
 TEST(Render, BeginsWithHowManyServeAndMayFail) {
     agent::ClusterStatus status = merge(desired(3), answers(3));
     const auto summary = [&] { return render_summary(status, Colour::none); };

@@ -11,7 +11,6 @@
 #include "adapters/base/random.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/disk/examine.hpp"
-#include "adapters/places/machine/supervisor.hpp"
 #include "adapters/places/server/directory.hpp"
 #include "adapters/process/etcd_binary.hpp"
 #include "adapters/servers/calls.hpp"
@@ -24,7 +23,7 @@
 #include "tools/quorate/adopt/first_snapshot.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/remote/await.hpp"
-#include "tools/quorate/remote/machine.hpp"
+#include "tools/quorate/remote/server.hpp"
 #include "tools/quorate/server/start.hpp"
 
 namespace quorate::cli {
@@ -357,7 +356,7 @@ class MemberAdoption {
     Result<void> ask(VolumeClaim claim) {
         if (claim != VolumeClaim::adopting) {
             if (servers::is_marked_as_removed(layout_)) return {};
-            if (!is_server(layout_))
+            if (!has_server(layout_))
                 return refused(
                     "has lost its files, so the other agents cannot be informed; restart " +
                         unit_.name() + " and repeat this, or add --force",
@@ -375,8 +374,8 @@ class MemberAdoption {
         facts_.has_restarted = true;
         restarted_at_ = clock::since_boot();
         // An etcd that has outlived its server would keep the data from the next one.
-        if (facts_.running == Manager::none && is_server(layout_))
-            QUORATE_TRY(machine::end_leftovers(layout_));
+        if (facts_.running == Manager::none && has_server(layout_))
+            QUORATE_TRY(servers::end_leftovers(layout_));
         return step == ServerAdoptionStep::stop ? unit_.stop() : unit_.restart();
     }
 
@@ -429,7 +428,7 @@ class MemberAdoption {
     // The other agents need a moment to count the last server, and status is what a person runs
     // next.
     void await_settling() const {
-        const auto cluster = machine_remote(layout_);
+        const auto cluster = std::make_unique<ServerRemote>(layout_);
         Polling(seconds(10), milliseconds(500)).until([&] {
             const auto status = cluster->status();
             return !status || is_healthy(*status);

@@ -162,7 +162,7 @@ Result<agent::OwnersEtcd> describe_new_member(const EtcdUnit& unit,
     server.options.etcd = etcd.start().command.front();
     server.options.config_dir = service_config_dir;
     // The timings of the unit stay, as after an adoption.
-    if (server.founds && !is_server(layout)) server.settings = {"election_timeout_max=1s"};
+    if (server.founds && !has_server(layout)) server.settings = {"election_timeout_max=1s"};
     return etcd;
 }
 
@@ -170,7 +170,7 @@ Result<agent::OwnersEtcd> describe_new_member(const EtcdUnit& unit,
 Result<void> withdraw(const EtcdUnit& unit, const machine::Layout& layout, Failure why) {
     if (why.cause == FailureCause::input) why.cause = FailureCause::refusal;
     const auto withdrawn = printed_now(why);
-    if (is_server(layout)) return withdrawn;
+    if (has_server(layout)) return withdrawn;
     remove_data_directory(layout);
     for (const Result<void>& undone :
          {unit.start_etcd_itself(), unit.forget_failures(), forget_service()})
@@ -215,7 +215,7 @@ Result<void> add_member(const EtcdUnit& unit, const agent::OwnersAccess& access,
     const machine::Layout layout = home_at(server.dir);
     QUORATE_TRY(
         with_cause(FailureCause::refusal, check_machine(unit, access, layout, server.founds)));
-    QUORATE_TRY(with_cause(FailureCause::refusal, is_server(layout)
+    QUORATE_TRY(with_cause(FailureCause::refusal, has_server(layout)
                                                       ? check_is_repeated(layout, access, server)
                                                       : Result<void>()));
     const std::string drop_in = unit.drop_in_text();

@@ -87,7 +87,7 @@ Result<void> check_server_directory(const machine::Layout& layout) {
     if (present(installed_dir_link) && !is_installed(layout))
         return refused("this machine has a server already; run quorate server uninstall first",
                        installed_dir_link);
-    if (is_server(layout) && !present(layout.adopted_members()))
+    if (has_server(layout) && !present(layout.adopted_members()))
         return refused(
             "belongs to a server of another cluster; choose another directory with --dir",
             layout.root());

@@ -1,4 +1,4 @@
-// MachineRemote::clients(): the files of each client are in a directory on this machine.
+// ServerRemote::clients(): the files of each client are in a directory on this machine.
 #include <unistd.h>
 
 #include "adapters/base/files.hpp"
@@ -7,14 +7,14 @@
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/clients/clients.hpp"
 #include "tools/quorate/home.hpp"
-#include "tools/quorate/remote/machine.hpp"
+#include "tools/quorate/remote/server.hpp"
 
 namespace quorate::cli {
 namespace {
 
 class ClientDirectories final : public Clients {
   public:
-    explicit ClientDirectories(MachineRemote& remote) : remote_(remote), layout_(remote.layout()) {}
+    explicit ClientDirectories(ServerRemote& remote) : remote_(remote), layout_(remote.layout()) {}
 
     Result<std::vector<ClientRow>> list() const override {
         const auto clients = QUORATE_TRY(pki::named_clients(layout_.pki()));
@@ -39,7 +39,7 @@ class ClientDirectories final : public Clients {
         for (const MemberReport& member : status.members)
             if (!member.client_url.empty() && desired_of(status).includes(member.ordinal))
                 access.endpoints.push_back(member.client_url);
-        if (is_server(layout_))
+        if (!layout_.is_of_up())
             access.notes.emplace_back(
                 "These files are on this server only. On each other server that runs the client, "
                 "repeat the command. To any other machine, copy them after each renewal.");
@@ -57,16 +57,16 @@ class ClientDirectories final : public Clients {
         const auto clients = QUORATE_TRY(pki::named_clients(layout_.pki()));
         for (const pki::NamedClient& client : clients)
             if (client.name == name) return client.directory;
-        return layout_.root() / "clients" / name;
+        return layout_.home() / "clients" / name;
     }
 
-    MachineRemote& remote_;
+    ServerRemote& remote_;
     const machine::Layout& layout_;
 };
 
 }  // namespace
 
-Result<std::unique_ptr<Clients>> MachineRemote::clients(const std::string&) {
+Result<std::unique_ptr<Clients>> ServerRemote::clients(const std::string&) {
     QUORATE_TRY(check_owner());
     if (present(layout().adopted_members()))
         return refused(

@@ -24,8 +24,8 @@
 #include "tools/quorate/migration/report.hpp"
 #include "tools/quorate/remote/agents.hpp"
 #include "tools/quorate/remote/await.hpp"
-#include "tools/quorate/remote/machine.hpp"
 #include "tools/quorate/remote/operation.hpp"
+#include "tools/quorate/remote/server.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -369,7 +369,7 @@ class RunningCluster final : public migration::MigrationTarget {
     migration::MigrationState& state_;
     const migration::MigrationFiles files_{layout_.cluster()};
     const migration::ClientSwitch switch_{files_.folder()};
-    const std::unique_ptr<MachineRemote> cluster_ = machine_remote(layout_);
+    const std::unique_ptr<ServerRemote> cluster_ = std::make_unique<ServerRemote>(layout_);
     const Ordinal seed_ = migration_replica(layout_);
     std::optional<migration::Repeater> repeater_;
     std::shared_ptr<etcd::Client> leader_;
@@ -389,7 +389,7 @@ class RequestedMigration {
     // Saves the result before its memory is freed, which would lengthen the stop of writes.
     Result<void> serve() {
         const migration::MigrationResult ended = carry_out();
-        if (ended.exit != 0 && migration_is_interrupted != 0 && is_server(layout_)) return {};
+        if (ended.exit != 0 && migration_is_interrupted != 0) return {};
         state_.result = ended;
         state_.waits_for.clear();
         // Without a majority, the others learn of it with the next request.
@@ -449,10 +449,11 @@ class RequestedMigration {
         const auto ended = run(false);
         if (ended) return completed();
         if (is_hopeless)
-            return result(FailureCause::other, "the process of the migration ended unexpectedly " +
-                                                   std::to_string(starts_max) + " times; see " +
-                                                   (is_server(layout_) ? "the log of this server"
-                                                                       : files_.log().string()));
+            return result(FailureCause::other,
+                          "the process of the migration ended unexpectedly " +
+                              std::to_string(starts_max) + " times; see " +
+                              (layout_.is_of_up() ? layout_.server_log().string()
+                                                  : "the log of this server"));
         return result(FailureCause::other, ended.error());
     }
 
@@ -460,7 +461,7 @@ class RequestedMigration {
         if (state_.phase == MigrationPhase::switching) return {};
         // If the clients have moved by themselves, the source must stay closed.
         if (state_.phase == MigrationPhase::closing)
-            if (const auto member = machine_remote(layout_)->member(MemberChoice::leader))
+            if (const auto member = ServerRemote(layout_).member(MemberChoice::leader))
                 return cluster_.must_have_no_client_writes(*member->client);
         if (may_be_closed(state_)) return {};
         migration::Source& opened = *QUORATE_TRY(source());
@@ -529,11 +530,10 @@ Ordinal migration_replica(const machine::Layout& layout) {
 }
 
 Result<agent::Seed> migration_seed(const machine::Layout& layout) {
-    const auto setup = QUORATE_TRY(machine::read_setup(layout.setup()));
-    if (!setup) return refused("is not set up; run quorate up", layout.root());
+    const machine::Setup setup = QUORATE_TRY(kept_setup(layout));
     return agent::Seed{{layout.replica(migration_replica(layout))},
-                       agent::quota_in_force(agent::extra_arguments_of(setup->choices)),
-                       setup->tls};
+                       agent::quota_in_force(agent::extra_arguments_of(setup.choices)),
+                       setup.tls};
 }
 
 Result<void> must_be_empty(const machine::Layout& layout, const ServingMember& member) {
@@ -545,7 +545,7 @@ Result<void> must_be_empty(const machine::Layout& layout, const ServingMember& m
     return refused(
         std::string(
             "already contains keys, which the migration would overwrite; use an empty cluster") +
-            (is_server(layout) ? "" : ": quorate up --dir ANOTHER"),
+            (layout.is_of_up() ? ": quorate up --dir ANOTHER" : ""),
         layout.root());
 }
 

@@ -1,5 +1,5 @@
 // The process that carries out a request of `migrate apply` or `migrate abort` on a machine.
-// `quorate up` or the server starts it as `quorate migrate run` while there is a request, also
+// The server starts it as `quorate migrate run` while there is a request, also
 // after a kill.
 #pragma once
 
@@ -15,7 +15,7 @@ namespace quorate::cli {
 // or deleted.
 Result<void> serve_migration_request(const machine::Layout& layout);
 
-// The replica that gets the copy: that of this server, or the first one of `quorate up`.
+// The replica that gets the copy: that of this server.
 Ordinal migration_replica(const machine::Layout& layout);
 Result<agent::Seed> migration_seed(const machine::Layout& layout);
 

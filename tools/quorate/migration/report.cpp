@@ -128,7 +128,7 @@ std::optional<MigrationReport> unfinished_migration(const machine::Layout& layou
     const migration::ClientSwitch clients(files.folder());
     std::string then = request ? request->then : state->then;
     // Under sudo, --then runs as root. The kept command is in a file that the service can write.
-    if (!then.empty() && (is_server(layout) || caller_of_sudo())) then = "YOUR-COMMAND";
+    if (!then.empty() && (!layout.is_of_up() || caller_of_sudo())) then = "YOUR-COMMAND";
     const std::string apply =
         "quorate migrate apply --approve " + as_word(state->token) + in_dir(layout);
     MigrationReport report{state->source.place,
@@ -147,9 +147,8 @@ std::optional<MigrationReport> unfinished_migration(const machine::Layout& layou
                                     "write; if you have switched them yourself, run: " +
                                         apply;
         if (report.runs) report.go_on.clear();
-    } else if (request && !running_up(layout)) {
-        report.step =
-            is_server(layout) ? "this server is not running" : "the cluster is not running";
+    } else if (request && !running_server(layout)) {
+        report.step = subject_of(layout) + " is not running";
         report.go_on = start_command(layout);
     } else if (request) {
         report.runs = true;

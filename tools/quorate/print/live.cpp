@@ -90,7 +90,7 @@ Live::Live(machine::Layout layout, std::string hint, std::function<ClusterStatus
       read_status_(std::move(read_status)),
       events_since_(clock::wall()) {
     if (terminal_at(STDOUT_FILENO))
-        screen_.emplace("quorate " + layout_.root().string() + "  (" + hint + ")");
+        screen_.emplace("quorate " + layout_.home().string() + "  (" + hint + ")");
     const char* plain = std::getenv("NO_COLOR");  // no-color.org: set and not empty
     colour_ = screen_ && (plain == nullptr || *plain == '\0');
     drawer_ = std::thread([this] { draw_until_ended(); });
@@ -140,7 +140,7 @@ void Live::follow_those_that_are_there() {
         }
         one = std::make_unique<DecisionStream>();
         one->last = last;
-        one->client = std::make_unique<api::Client>(layout_.socket(ordinal));
+        one->client = std::make_unique<api::Client>(layout_.of_replica(ordinal).socket(ordinal));
         one->thread = std::thread([this, self = one.get(), ordinal] { follow(*self, ordinal); });
     }
 }
@@ -150,7 +150,7 @@ void Live::read_journals() {
     if (began < next_reading_ || !has_news_.exchange(false)) return;
     Accounts accounts{events_since_};
     for (std::uint32_t replica = 0; replica < limits::replicas_max; ++replica)
-        if (const auto journal = layout_.journal(Ordinal{replica}); present(journal))
+        if (const auto journal = layout_.of_replica({replica}).journal({replica}); present(journal))
             accounts.read(journal);
     journal_events_ = events_of(accounts.incident());
     keep_newest(journal_events_);

@@ -1,6 +1,6 @@
 // The display of `quorate up` and `status --watch`. On a terminal it shows the members and what has
-// happened to them, redrawn in place; otherwise it prints plain lines: decisions, and what the
-// supervisor did. It asks the agents and reads their journals like any verb, and delays nothing.
+// happened to them, redrawn in place; otherwise it prints plain lines: decisions, and what
+// `up` did. It asks the agents and reads their journals like any verb, and delays nothing.
 #pragma once
 
 #include <atomic>

@@ -7,11 +7,7 @@
 #include <system_error>
 
 #include "adapters/base/files.hpp"
-#include "adapters/machine/desired.hpp"
-#include "adapters/machine/lease.hpp"
-#include "adapters/machine/record.hpp"
 #include "adapters/places/machine/backup_setup.hpp"
-#include "adapters/places/machine/beginning.hpp"
 #include "adapters/status/status_json.hpp"
 #include "tools/quorate/home.hpp"
 
@@ -30,47 +26,31 @@ agent::BackupReport backup_by_file(const machine::Layout& layout) {
             .encrypted = is_encrypted(settings)};
 }
 
-// Once every volume is empty, a new beginning also restores the changes that wait in the spool.
-void prefer_new_beginning(ClusterStatus& status, const machine::Layout& layout) {
-    for (NextStep* step : next_steps_in(status))
-        if (step->is(ActionKind::plan_restore) && check_volumes_are_empty(layout))
-            step->action->kind = ActionKind::begin_from_snapshot;
-}
-
 // An agent whose disk fails can neither run nor log why. Only its absence makes it safe to touch
-// that disk: on one that hangs, the agent would still be there.
-void name_failing_disk(Finding& problem, const machine::Layout& layout, const agent::Known& known) {
-    if (problem.topic != Topic::agent || !problem.replica) return;
-    const Ordinal replica = *problem.replica;
-    if (std::ranges::count(known.agents, replica) > 0) return;
+// that disk: on one that hangs, the agent would still hold its lock.
+int error_of_disk(const machine::Layout& any, Ordinal replica) {
+    const machine::Layout layout = any.of_replica(replica);
+    if (is_held(layout.agent_lock(replica))) return 0;
     const FileDescriptor log(::open(layout.agent_log(replica).c_str(), O_WRONLY | O_CLOEXEC));
     const int error = log.get() < 0 ? errno : 0;
-    if (error != EIO && error != EROFS && error != ESTALE && error != ENOTCONN) return;
+    return error == EIO || error == EROFS || error == ESTALE || error == ENOTCONN ? error : 0;
+}
+
+}  // namespace
+
+bool name_failing_disk(Finding& problem, const machine::Layout& layout) {
+    if (problem.topic != Topic::agent || !problem.replica) return false;
+    const Ordinal replica = *problem.replica;
+    const int error = error_of_disk(layout, replica);
+    if (error == 0) return false;
     problem.what = "its agent cannot start, because the disk of " +
-                   layout.replica(replica).string() +
+                   layout.of_replica(replica).replica(replica).string() +
                    " fails: " + std::generic_category().message(error);
     problem.doing = "keeps trying to start the agent";
     problem.next_step = {
         "repair and remount the disk, or mount an empty one; the kernel's log has the cause",
         agent::program_action({"dmesg"})};
-}
-
-}  // namespace
-
-ClusterStatus cluster_status(const machine::Layout& layout) {
-    agent::Known known;
-    if (const auto desired = machine::read_desired(layout.desired()); desired && *desired)
-        known.desired = (*desired)->replicas;
-    if (const auto holder = machine::Lease(layout.lease(), Ordinal{0}).holder(); holder)
-        known.authority = *holder;
-    if (const auto record = machine::read_record(layout.record()); record) known.record = *record;
-    std::error_code error;
-    for (std::uint32_t i = 0; i < limits::replicas_max; ++i)
-        if (std::filesystem::exists(layout.agent_pid(Ordinal{i}), error))
-            known.agents.push_back(Ordinal{i});
-    ClusterStatus status = cluster_status(layout, known, ask_status(layout));
-    prefer_new_beginning(status, layout);
-    return status;
+    return true;
 }
 
 ClusterStatus cluster_status(const machine::Layout& layout, const agent::Known& known,
@@ -79,8 +59,6 @@ ClusterStatus cluster_status(const machine::Layout& layout, const agent::Known& 
     status.prompt = agent::prompt_on_machine(layout.root());
     status.backup_step = "to turn it on: quorate backup enable STORE" + in_dir(layout);
     if (!status.backup.known) status.backup = backup_by_file(layout);
-    for (Finding& problem : status.problems)
-        name_failing_disk(problem, layout, known);
     return status;
 }
 

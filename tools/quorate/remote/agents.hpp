@@ -23,12 +23,12 @@ using agent::reachable;
 
 inline constexpr Span request_deadline = agent::request_patience + seconds(5);
 
-// The status of the whole cluster on this machine, merged from all answers.
-ClusterStatus cluster_status(const machine::Layout& layout);
-
-// The same from other answers, with what the directory says of the backup and of its disks.
+// Merges the answers with what the directory says of the backup.
 ClusterStatus cluster_status(const machine::Layout& layout, const agent::Known& known,
                              const std::vector<AgentStatus>& answers);
+
+// Gives the problem of a silent agent on this machine its cause. False: the disk is not that.
+bool name_failing_disk(Finding& problem, const machine::Layout& layout);
 
 // Whether the etcd of this member trusts other CAs than these fingerprints. False when no etcd
 // runs, or when it does not use TLS.

@@ -1,39 +1,30 @@
 #include "tools/quorate/remote/certificates.hpp"
 
-#include "core/base/limits.hpp"
-
 namespace quorate::cli {
-namespace {
 
-// The replicas on one machine share a folder, which is there also while none has a volume.
-std::optional<Ordinal> any_replica_here(const Remote& target) {
-    for (Ordinal replica{0}; replica.value < limits::replicas_max; ++replica.value)
-        if (target.is_here(replica)) return replica;
-    return std::nullopt;
-}
-
-}  // namespace
-
-Result<CertificateListing> certificates_in(const Remote& target) {
-    if (const auto here = any_replica_here(target))
-        return CertificateListing(QUORATE_TRY(target.ask(*here, questions::Certificates{})));
-    return CertificateListing(ask_each(target, target.replicas(), questions::Certificates{}));
+Result<CertificateListing> certificates_in(const Remote& target,
+                                           const std::vector<Replica>& replicas) {
+    for (const Replica& replica : replicas)
+        if (target.is_here(replica.ordinal) || (replicas.size() == 1 && target.own_folder()))
+            return CertificateListing(
+                QUORATE_TRY(target.ask(replica.ordinal, questions::Certificates{})));
+    return CertificateListing(ask_each(target, replicas, questions::Certificates{}));
 }
 
 Result<std::string> renew_certificates(const Remote& target) {
-    const questions::RenewCertificates renewal;
-    const auto here = any_replica_here(target);
-    if (!here) {
-        for (const auto& [replica, answer] : ask_each(target, target.replicas(), renewal))
-            if (!answer) return failure_on(replica, answer.error());
-        return "every pod has new certificates; new connections use them, and nothing restarts\n";
-    }
-    const auto renewed = QUORATE_TRY(target.ask(*here, renewal));
     std::string text;
-    for (const std::string& one : renewed)
-        text += (text.empty() ? "reissued: " : ", ") + one;
+    for (const auto& [replica, renewed] :
+         ask_each(target, target.replicas(), questions::RenewCertificates{})) {
+        if (!renewed) return failure_on(replica, renewed.error());
+        std::string files;
+        for (const std::string& one : *renewed)
+            files += (files.empty() ? "" : ", ") + one;
+        text += replica.name + ": reissued: " + files + "\n";
+    }
+    if (const std::string step = target.how_to_reach_others(); !step.empty())
+        text += "the other replicas were not asked; " + step + "\n";
     return text +
-           "\nnew connections use them; nothing restarts. Clients that hold copies of client.crt "
+           "new connections use them; nothing restarts. Clients that hold copies of client.crt "
            "and client.key can use them until they expire\n";
 }
 

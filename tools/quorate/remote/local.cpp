@@ -10,7 +10,6 @@
 #include "adapters/base/files.hpp"
 #include "adapters/base/loop.hpp"
 #include "adapters/json/text.hpp"
-#include "adapters/machine/desired.hpp"
 #include "adapters/places/machine/backup_setup.hpp"
 #include "adapters/status/status_json.hpp"
 #include "tools/quorate/checkup/growth.hpp"
@@ -19,8 +18,8 @@
 #include "tools/quorate/print/live.hpp"
 #include "tools/quorate/print/output.hpp"
 #include "tools/quorate/print/status_text.hpp"
-#include "tools/quorate/remote/machine.hpp"
 #include "tools/quorate/remote/pod.hpp"
+#include "tools/quorate/remote/server.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -105,10 +104,7 @@ class DirectoryLocator final : public Locator {
 
 }  // namespace
 
-Result<void> LocalRemote::check_running() const {
-    QUORATE_TRY(must_run(layout_));
-    return {};
-}
+Result<void> LocalRemote::check_running() const { return must_run(layout_); }
 
 // A short wait must not end a whole period late.
 Span LocalRemote::polling_pause(Span waited) const {
@@ -126,9 +122,9 @@ Result<void> LocalRemote::print_status(const OutputFormat& format) {
     std::cout << render_status(seen, Colour::none, describe_growth(*this, seen),
                                format.is_verbose ? Detail::verbose : Detail::usual)
               << render(migration) << std::flush;
-    // The agents keep using the last value that they read.
-    if (const auto desired = machine::read_desired(layout_.desired()); !desired)
-        warn(text_of(desired.error()));
+    // `up` keeps using the last value that it read.
+    if (const auto count = read_replica_count(layout_); layout_.is_of_up() && !count)
+        warn(text_of(count.error()));
     return {};
 }
 
@@ -163,7 +159,7 @@ Result<std::unique_ptr<questions::Line>> LocalRemote::line_to(Ordinal replica) c
 std::unique_ptr<LocalRemote> local_remote(const std::string& dir) {
     const machine::Layout layout = home_at(dir);
     if (is_pod(layout)) return std::make_unique<PodRemote>(layout);
-    return machine_remote(layout);
+    return std::make_unique<ServerRemote>(layout);
 }
 
 std::unique_ptr<Locator> directory_locator() { return locator_of_directory(default_dir()); }

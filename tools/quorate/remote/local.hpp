@@ -1,6 +1,5 @@
-// A cluster whose agents have their sockets, and whose replicas have their files, beside this
-// process: a directory of `quorate up` (machine.hpp), or the one replica of this server
-// (server.hpp) or of this pod (pod.hpp).
+// A cluster of which one agent has its socket, and one replica its files, beside this process: on a
+// server (server.hpp) or in a pod (pod.hpp).
 #pragma once
 
 #include "adapters/questions/answerer.hpp"

@@ -1,4 +1,4 @@
-// A cluster as a command sees it, wherever it runs: on this machine (machine.hpp), around this pod
+// A cluster as a command sees it, wherever it runs: on servers (server.hpp), around this pod
 // (pod.hpp), or behind kubectl (by_kubectl.hpp). A verb that is written against a Remote works in
 // all of them. It reads the volume of a replica with ask() (adapters/questions/questions.hpp). What
 // only some verbs need is in parts of its own: certificates.hpp, restores.hpp and
@@ -34,7 +34,7 @@ using backup::ServingMember;
 
 struct Replica {
     Ordinal ordinal;
-    std::string name;       // for people: "server b", the name of its pod, or "replica 1"
+    std::string name;       // for people: "server b", or the name of its pod
     std::string host = {};  // the name of its server or pod alone; empty: it has none
 };
 

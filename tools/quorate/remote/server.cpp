@@ -6,12 +6,16 @@
 #include "adapters/clock/clock.hpp"
 #include "adapters/config/owners_etcd.hpp"
 #include "adapters/pki/pki.hpp"
+#include "adapters/places/machine/generations.hpp"
 #include "adapters/places/server/directory.hpp"
+#include "adapters/places/server/loopback.hpp"
 #include "adapters/places/server/shared_files.hpp"
 #include "adapters/questions/door_line.hpp"
 #include "core/consensus/give_up.hpp"
 #include "core/rules/checkup/checkup.hpp"
+#include "tools/cli/printable.hpp"
 #include "tools/quorate/home.hpp"
+#include "tools/quorate/remote/member.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -44,7 +48,8 @@ std::string describe_doubt(const consensus::ServerView& view, Ordinal replica, p
            servers::describe_certificate(doubt);
 }
 
-void name_silent_server(Finding& problem, const consensus::ServerView& view, const Doubts& doubts) {
+void name_silent_server(Finding& problem, const machine::Layout& layout,
+                        const consensus::ServerView& view, const Doubts& doubts) {
     const Ordinal replica = problem.replica.value_or(no_replica);
     const consensus::ListedServer* server = view.state->servers.find(replica);
     if (problem.topic != Topic::agent || server == nullptr) return;
@@ -63,7 +68,11 @@ void name_silent_server(Finding& problem, const consensus::ServerView& view, con
     problem.what = "server " + server->name + " does not answer" +
                    (address == nullptr ? "" : " at " + *address);
     problem.next_step = {"start it, or repair its network"};
-    if (!view.missing.empty()) return;
+    if (layout.is_of_up())
+        problem.next_step = {
+            "quorate up starts it again; its log has the cause",
+            agent::program_action({"tail", as_word(layout.of_replica(replica).server_log())})};
+    if (!view.missing.empty() || layout.is_of_up()) return;
     problem.next_step.advice += "; if it is lost for good";
     problem.next_step.action = agent::verb_action({"server", "remove", server->name});
 }
@@ -192,7 +201,7 @@ void ServerRemote::add_former_addresses(ClusterStatus& status) const {
 }
 
 ServerRemote::ServerRemote(const machine::Layout& layout)
-    : MachineRemote(layout),
+    : LocalRemote(layout),
       local_(servers::read_local_server(layout).value_or(servers::LocalServer{})) {
     for (Ordinal replica{0}; replica.value < limits::replicas_max; ++replica.value)
         doors_[replica] =
@@ -200,31 +209,72 @@ ServerRemote::ServerRemote(const machine::Layout& layout)
 }
 
 Result<void> ServerRemote::change_shared_files(const machine::FileChange& change) const {
+    if (layout().is_of_up() && !check_running()) {
+        auto stopped = QUORATE_TRY(servers::StoppedServers::open(layout()));
+        return servers::change_shared_files(layout(), change, stopped.asker());
+    }
     QUORATE_TRY(check_running());
     return servers::change_shared_files(layout(), change);
 }
 
+std::string ServerRemote::command_to_check_store(const std::string& store) const {
+    return "quorate snapshot check " + as_word(store) + in_dir(layout());
+}
+
+agent::Prompt ServerRemote::prompt() const {
+    agent::Prompt prompt = agent::prompt_on_machine(layout().root());
+    if (layout().home() == normal_path(default_dir())) prompt.flags.clear();
+    return prompt;
+}
+
+Result<void> ServerRemote::check_owner() const { return must_own(layout()); }
+
+Result<ServingMember> ServerRemote::member(MemberChoice choice) {
+    const auto adopted = QUORATE_TRY(agent::read_owners_etcd(layout()));
+    return ready_member(*this, choice, layout().pki(), cluster_name(layout()),
+                        adopted ? std::optional(adopted->keys()) : std::nullopt);
+}
+
 std::vector<Replica> ServerRemote::replicas() const {
     const auto view = servers::ask_view(layout());
-    if (!view || !view->state)
-        return {{local_.self.replica, "server " + local_.options.name, local_.options.name}};
     std::vector<Replica> all;
+    if (!view || !view->state) {
+        for (const machine::Layout& server : servers_beside(layout()))
+            if (const auto local = servers::read_local_server(server))
+                all.push_back(
+                    {local->self.replica, "server " + local->options.name, local->options.name});
+        return all;
+    }
     for (const auto& [replica, server] : view->state->servers)
         all.push_back({replica, "server " + server.name, server.name});
     return all;
 }
 
 std::string ServerRemote::how_to_reach_others() const {
+    if (layout().is_of_up()) return {};
     if (const auto view = servers::ask_view(layout()); view && view->state) return {};
     return "run this on another server, or start this one with " + start_command(layout());
 }
 
-std::string ServerRemote::title() const { return cluster_name(layout()); }
+std::string ServerRemote::title() const {
+    return layout().is_of_up() ? layout().home().filename().string() : cluster_name(layout());
+}
 
 questions::ReplicaFiles ServerRemote::files_of(Ordinal replica) const {
-    questions::ReplicaFiles files = MachineRemote::files_of(replica);
-    files.migration = migration_folder();
-    files.former_servers = servers::former_servers(layout());
+    const machine::Layout server = layout().of_replica(replica);
+    const auto etcd = [server, replica]() -> Result<std::string> {
+        const machine::Setup setup = QUORATE_TRY(kept_setup(server));
+        return etcd_of(setup, replica).string();
+    };
+    questions::ReplicaFiles files{.replica = replica,
+                                  .volume = {server.replica(replica)},
+                                  .journal = server.journal(replica),
+                                  .etcd_log = server.etcd_log(replica),
+                                  .pki = server.pki(),
+                                  .workplace = server.root(),
+                                  .migration = server.cluster(),
+                                  .etcd = etcd};
+    files.former_servers = servers::former_servers(server);
     return files;
 }
 
@@ -263,22 +313,25 @@ Result<ClusterStatus> ServerRemote::status() {
     agent::Known known{state.desired.size(), state.lease.holder, state.record};
     known.vacant = state.desired.vacant;
     known.acceptors = view->acceptors;
+    const bool pauses = is_paused(layout());
+    if (pauses) known.desired = 0;
     for (const auto& [replica, server] : state.servers)
-        known.agents.push_back(replica);
+        if (!pauses || is_held(layout().of_replica(replica).agent_lock(replica)))
+            known.agents.push_back(replica);
     ClusterStatus status = cluster_status(layout(), known, answers);
     // Only etcd and the agents can resolve the names of the member list.
     for (MemberReport& member : status.members) {
-        if (local_.options.is_adopted) break;
+        if (local_.options.is_adopted || local_.options.is_on_loopback) break;
         if (const auto* server = state.servers.find(member.ordinal)) member.name = server->name;
         const std::string* address = view->addresses.find(member.ordinal);
         member.client_url =
             address == nullptr ? "" : servers::url_of(*address, local_.options.port_base);
     }
     for (Finding& one : status.problems)
-        name_silent_server(one, *view, doubts());
+        if (!name_failing_disk(one, layout())) name_silent_server(one, layout(), *view, doubts());
     if (local_.options.is_adopted)
         add_problems_of_owners_files(layout(), local_.self.replica, status);
-    else
+    else if (!local_.options.is_on_loopback)
         add_former_addresses(status);
     if (const auto problem = problem_of_servers(*view, status.members, doubts())) {
         // The agents' advice needs a record that can be written.
@@ -321,12 +374,12 @@ std::optional<std::string> ServerRemote::refusal_of_give_up(const std::vector<Or
 }
 
 Result<std::string> ServerRemote::request(Ordinal agent, const std::string& operation) const {
-    if (is_here(agent)) return MachineRemote::request(agent, operation);
+    if (is_here(agent)) return LocalRemote::request(agent, operation);
     return post(agent, servers::request_path, operation, request_deadline);
 }
 
 Result<std::string> ServerRemote::cancel(Ordinal agent, OperationId operation) const {
-    if (is_here(agent)) return MachineRemote::cancel(agent, operation);
+    if (is_here(agent)) return LocalRemote::cancel(agent, operation);
     return post(agent, servers::cancel_path, std::to_string(operation.value), request_deadline);
 }
 
@@ -338,18 +391,19 @@ Result<std::string> ServerRemote::recovery_plan(Ordinal agent) const {
         const Finding problem = *problem_of_servers(*view, seen.members, caller.doubts());
         return refused(problem.what + "; " + spell(prompt(), problem.next_step), "");
     }
-    if (is_here(agent)) return MachineRemote::recovery_plan(agent);
+    if (is_here(agent)) return LocalRemote::recovery_plan(agent);
     return post(agent, servers::recovery_plan_path, "", ask_deadline * 2);
 }
 
 Result<void> ServerRemote::approve_recovery(Ordinal agent, const std::string& token) const {
-    if (is_here(agent)) return MachineRemote::approve_recovery(agent, token);
+    if (is_here(agent)) return LocalRemote::approve_recovery(agent, token);
     QUORATE_TRY(post(agent, servers::approve_path, token, ask_deadline * 2));
     return {};
 }
 
 Result<std::unique_ptr<questions::Line>> ServerRemote::line_to(Ordinal replica) const {
-    if (is_here(replica)) return MachineRemote::line_to(replica);
+    if (is_here(replica) || (layout().is_of_up() && !running_server(layout().of_replica(replica))))
+        return LocalRemote::line_to(replica);
     // This finds out soon that a server is off.
     QUORATE_TRY(
         with_cause(FailureCause::unreachable, post(replica, servers::ping_path, "", ask_deadline)));

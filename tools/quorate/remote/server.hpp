@@ -1,26 +1,37 @@
-// The cluster of the server that has this directory. The replica of that server is reached as on
-// one machine, and each other one through the door of its server.
+// The cluster of the server that has this directory. The replica of that server is reached by its
+// socket and its files, and each other one through the door of its server.
 #pragma once
 
 #include <map>
 
 #include "adapters/servers/calls.hpp"
 #include "adapters/servers/local_files.hpp"
-#include "tools/quorate/remote/machine.hpp"
+#include "tools/quorate/remote/local.hpp"
 
 namespace quorate::cli {
 
-class ServerRemote final : public MachineRemote {
+class ServerRemote final : public LocalRemote {
   public:
     explicit ServerRemote(const machine::Layout& layout);
 
     bool is_here(Ordinal replica) const override { return replica == local_.self.replica; }
     questions::ReplicaFiles files_of(Ordinal replica) const override;
-    std::vector<AgentStatus> ask_agents() override;
-    Result<void> change_shared_files(const machine::FileChange& change) const override;
+    std::filesystem::path migration_folder() const override { return layout().cluster(); }
+    std::string command_to_check_store(const std::string& store) const override;
+    std::vector<AgentStatus> ask_agents();  // those that answer
+    // Needs a majority of the servers. Those of `quorate up` need not run.
+    Result<void> change_shared_files(const machine::FileChange& change) const;
 
+    std::string name() const override { return layout().home(); }
+    agent::Prompt prompt() const override;
+    Result<void> check_owner() const override;
+    std::optional<std::filesystem::path> own_folder() const override { return layout().root(); }
+    Result<ServingMember> member(MemberChoice choice) override;
+    Result<std::unique_ptr<CaStore>> ca_store(const std::string& verb) override;
+    Result<std::unique_ptr<Clients>> clients(const std::string& verb) override;
+    Result<std::unique_ptr<Restores>> restores(const std::string& verb) const override;
     std::string title() const override;
-    // Only this one while its server does not run.
+    // While this server does not run, only those on this machine.
     std::vector<Replica> replicas() const override;
     std::string how_to_reach_others() const override;
     Result<ClusterStatus> status() override;

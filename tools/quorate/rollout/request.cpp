@@ -4,7 +4,7 @@
 
 #include "adapters/agent/etcd_start.hpp"
 #include "adapters/machine/desired.hpp"
-#include "adapters/places/machine/addresses.hpp"
+#include "adapters/places/machine/starting_config.hpp"
 #include "core/base/limits.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/remote/operation.hpp"
@@ -26,7 +26,7 @@ bool has_same_change(const machine::Layout& layout, const Operation& running,
 
 }  // namespace
 
-Result<void> roll_out(MachineRemote& target, const RolloutRequest& request, Span timeout) {
+Result<void> roll_out(ServerRemote& target, const RolloutRequest& request, Span timeout) {
     Operation operation;
     operation.id = request.id;
     operation.title = request.title;
@@ -39,7 +39,7 @@ Result<void> roll_out(MachineRemote& target, const RolloutRequest& request, Span
         return watch_operation(target, running->id, timeout);
     }
     const machine::ChangeSharedFiles change_files =
-        std::bind_front(&MachineRemote::change_shared_files, &target);
+        std::bind_front(&ServerRemote::change_shared_files, &target);
     if (runs_no_replica(layout)) {
         QUORATE_TRY(change_without_restart(target, request.change));
         std::cout << request.title << ": done; no replica runs, so none was restarted" << std::endl;
@@ -58,17 +58,18 @@ Result<void> roll_out(MachineRemote& target, const RolloutRequest& request, Span
     return refusal;
 }
 
-Result<void> change_without_restart(const MachineRemote& target,
+Result<void> change_without_restart(const ServerRemote& target,
                                     const machine::SetupChange& change) {
     return target.change_shared_files(
         [&](const machine::Layout& files) { return change_kept_setup(files, change); });
 }
 
 bool runs_no_replica(const machine::Layout& layout) {
-    if (running_up(layout) && desired_replicas_in(layout) != 0U) return false;
+    if (must_run(layout) && !is_paused(layout)) return false;
     for (Ordinal replica{0}; replica.value < limits::replicas_max; ++replica.value)
-        if (is_held(layout.agent_lock(replica)) ||
-            agent::generation_of_running_etcd(machine::paths_of(layout, replica)))
+        if (const machine::Layout server = layout.of_replica(replica);
+            is_held(server.agent_lock(replica)) ||
+            agent::generation_of_running_etcd(machine::paths_of(server, replica)))
             return false;
     return true;
 }

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "adapters/places/machine/generations.hpp"
-#include "tools/quorate/remote/machine.hpp"
+#include "tools/quorate/remote/server.hpp"
 
 namespace quorate::cli {
 
@@ -18,10 +18,9 @@ struct RolloutRequest {
 
 // Writes the generation, and prints each step. If an earlier command has asked
 // for the same change, this one watches that rollout.
-Result<void> roll_out(MachineRemote& target, const RolloutRequest& request, Span timeout);
+Result<void> roll_out(ServerRemote& target, const RolloutRequest& request, Span timeout);
 
-Result<void> change_without_restart(const MachineRemote& target,
-                                    const machine::SetupChange& change);
+Result<void> change_without_restart(const ServerRemote& target, const machine::SetupChange& change);
 
 // No replica of this directory runs or is about to start, so a change needs no restart.
 bool runs_no_replica(const machine::Layout& layout);

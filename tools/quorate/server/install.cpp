@@ -105,7 +105,7 @@ Result<void> check_installation(const ServerArguments& arguments, const machine:
         return refused(std::string("this machine remembers a cluster, and joins it by itself. ") +
                            servers::all_disks_lost_step,
                        "--cluster-init");
-    if (!is_server(layout) || !arguments.options.etcd.empty()) {
+    if (!has_server(layout) || !arguments.options.etcd.empty()) {
         const process::EtcdBinary etcd = QUORATE_TRY(process::find_etcd(arguments.options.etcd));
         QUORATE_TRY(check_service_can_use(etcd.path));
     }
@@ -153,7 +153,7 @@ Result<void> start_service(const machine::Layout& layout, bool has_new_options) 
     QUORATE_TRY(run_tool({"systemctl", "--quiet", "enable", "quorate"}));
     // A server that waits for the others is still starting for systemd, which would reload it only
     // after that.
-    if (const auto pid = running_up(layout); pid && *pid > 1)
+    if (const auto pid = running_server(layout); pid && *pid > 1)
         if ((!has_new_options && runs_this_program(*pid)) || ::kill(*pid, SIGHUP) == 0) return {};
     return run_tool({"systemctl", "--no-block", "start", "quorate"});
 }
@@ -237,7 +237,7 @@ Result<void> install_server(ServerArguments arguments) {
     arguments.options.config_dir = service_config_dir;
     const auto options_before = options_in(layout);
     const auto outcome =
-        QUORATE_TRY(awaits_rejoining(layout) && !is_server(layout) && present(unit_file)
+        QUORATE_TRY(awaits_rejoining(layout) && !has_server(layout) && present(unit_file)
                         ? join_in_place_of_service(arguments)
                         : start_server(arguments));
     QUORATE_TRY(start_service(layout, options_in(layout) != options_before));
@@ -254,7 +254,7 @@ Result<void> uninstall_server(const machine::Layout& layout, Leaving leaving, Sp
         return bad_input("server uninstall: needs root; run it with sudo");
     const bool has_left = servers::is_marked_as_removed(layout);
     if (auto server = must_be_a_server(layout); !server && !has_unit && !has_left) return server;
-    if (is_server(layout) || has_left) {
+    if (has_server(layout) || has_left) {
         QUORATE_TRY(has_left || leaving == Leaving::alone ? leave_alone(layout, timeout)
                     : leaving == Leaving::as_the_last     ? leave_as_the_last(layout, timeout)
                                                           : leave_cluster(layout, timeout));

@@ -24,7 +24,7 @@ constexpr Span roster_pause = milliseconds(100);
 // With a state.
 Result<consensus::ServerView> current_view(const machine::Layout& layout) {
     QUORATE_TRY(must_run(layout));
-    QUORATE_TRY(must_be_a_server(layout));
+    if (!layout.is_of_up()) QUORATE_TRY(must_be_a_server(layout));
     auto view = servers::ask_view(layout);
     if (view && view->state) return std::move(*view);
     return failure_of(
@@ -57,7 +57,7 @@ std::string ports_between_servers(const machine::Layout& layout) {
 // The server does that itself if it runs.
 Result<void> await_set_aside(const machine::Layout& layout, Span timeout) {
     const auto is_over = [&] {
-        return servers::is_marked_as_removed(layout) && !running_up(layout);
+        return servers::is_marked_as_removed(layout) && !running_server(layout);
     };
     if (!Polling(timeout, roster_pause).until(is_over))
         return failure_of(FailureCause::timed_out,
@@ -105,6 +105,7 @@ Result<void> list_servers(const machine::Layout& layout, const std::string& form
 }
 
 Result<void> remove_server(const machine::Layout& layout, const std::string& name, Span timeout) {
+    if (layout.is_of_up()) return must_be_a_server(layout);
     const auto view = QUORATE_TRY(current_view(layout));
     const auto server = server_named(*view.state, name);
     if (!server) return no_such_server(*view.state, name);
@@ -151,6 +152,7 @@ Result<void> remove_server(const machine::Layout& layout, const std::string& nam
 }
 
 Result<void> cancel_removals(const machine::Layout& layout) {
+    if (layout.is_of_up()) return must_be_a_server(layout);
     QUORATE_TRY(current_view(layout));
     const auto after = servers::make_change(layout, consensus::CancelRemovals{}, roster_deadline);
     if (!after) return not_changed(ServerRemote(layout), "--cancel", after.error());

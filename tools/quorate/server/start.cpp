@@ -23,7 +23,6 @@
 #include "tools/quorate/accept_loss.hpp"
 #include "tools/quorate/adopt/member_adoption.hpp"
 #include "tools/quorate/server/service.hpp"
-#include "tools/quorate/up/supervise.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -65,7 +64,7 @@ Result<servers::ServerOptions> checked_options(const ServerArguments& arguments)
             options.port_base = static_cast<std::uint16_t>(door.port - offset);
         named = servers::url_of(door.host, door.port);
     }
-    if (!options.config_dir.empty()) options.config_dir = home_at(options.config_dir).root();
+    if (!options.config_dir.empty()) options.config_dir = normal_path(options.config_dir);
     return options;
 }
 
@@ -87,7 +86,7 @@ Result<std::filesystem::path> kine_database(const std::string& endpoint) {
     std::string path =
         endpoint.substr(sqlite_scheme.size(), endpoint.find('?') - sqlite_scheme.size());
     if (path.starts_with("//")) path.erase(0, 2);
-    return home_at(path).root();
+    return normal_path(path);
 }
 
 Result<void> stage_first_data(const ServerArguments& arguments, const machine::Layout& layout) {
@@ -100,7 +99,9 @@ Result<void> stage_first_data(const ServerArguments& arguments, const machine::L
     Source source = arguments.from;
     source.moment = QUORATE_TRY(moment_of(arguments.moment));
     source.workplace = layout.root();
-    print_now("starting with the data from " + QUORATE_TRY(stage_beginning(layout, source, warn)));
+    const machine::Setup setup = QUORATE_TRY(kept_setup(layout));
+    print_now("starting with the data from " +
+              QUORATE_TRY(stage_beginning(layout, setup, source, warn)));
     print_now(
         "a snapshot has no settings, such as the quota, the release of etcd or the backup; see "
         "quorate set, quorate upgrade and quorate backup enable");
@@ -112,8 +113,8 @@ Result<void> stage_first_data(const ServerArguments& arguments, const machine::L
 // database that is still there has not been migrated, and its owner must not think so.
 Result<void> check_first_data(const ServerArguments& arguments, const machine::Layout& layout) {
     const std::filesystem::path database = QUORATE_TRY(kine_database(arguments.datastore));
-    if (database.empty() || is_server(layout) != present(database)) return {};
-    return refused(is_server(layout)
+    if (database.empty() || has_server(layout) != present(database)) return {};
+    return refused(has_server(layout)
                        ? "was not migrated, because this machine is a server already; "
                          "leave --datastore-endpoint out"
                        : "no such file",
@@ -122,6 +123,13 @@ Result<void> check_first_data(const ServerArguments& arguments, const machine::L
 
 Result<StartOutcome> found_or_join(const ServerArguments& arguments, Span patience) {
     const machine::Layout layout = home_at(arguments.dir);
+    QUORATE_TRY(must_not_be_of_earlier_up(layout));
+    // Only `up` starts its servers, and it names the directory of one.
+    if (layout.is_of_up() &&
+        (layout.root() != normal_path(arguments.dir) || !has_server(layout) || !running_up(layout)))
+        return refused("is the directory of quorate up; start it with " + start_command(layout) +
+                           ", or choose another with --dir",
+                       layout.home());
     QUORATE_TRY(check_first_data(arguments, layout));
     const servers::ServerStart start{QUORATE_TRY(checked_options(arguments)),
                                      arguments.settings,
@@ -147,7 +155,7 @@ Result<StartOutcome> found_or_join(const ServerArguments& arguments, Span patien
 
 // The next program has no token in its arguments, and no option that founds.
 Result<void> run_again(const ServerArguments& arguments, const std::filesystem::path& program) {
-    std::vector<std::string> words{"quorate", "server", "--dir", home_at(arguments.dir).root()};
+    std::vector<std::string> words{"quorate", "server", "--dir", normal_path(arguments.dir)};
     if (!arguments.hosts_file.empty())
         words.insert(words.end(), {"--hosts-file", arguments.hosts_file});
     if (!arguments.options.config_dir.empty())
@@ -165,10 +173,9 @@ Result<void> run_until_stopped(const ServerArguments& arguments,
                                const std::filesystem::path& hosts_file) {
     const machine::Layout layout = home_at(arguments.dir);
     const std::filesystem::path program = installed_program();
-    const auto lock = QUORATE_TRY(lock_for_up(layout));
-    note_pid(lock);
-    QUORATE_TRY(arguments.adopted ? servers::prepare_adopted_volume(layout, *arguments.adopted)
-                                  : servers::use_as_hosts_file(hosts_file));
+    const auto lock = QUORATE_TRY(machine::take_with_pid(layout.run_lock()));
+    if (arguments.adopted) QUORATE_TRY(servers::prepare_adopted_volume(layout, *arguments.adopted));
+    if (!hosts_file.empty()) QUORATE_TRY(servers::use_as_hosts_file(hosts_file));
 
     const auto end = QUORATE_TRY(servers::run_server(layout, hosts_file, print_now));
     if (end == servers::ServerEnd::reload) {
@@ -182,9 +189,17 @@ Result<void> run_until_stopped(const ServerArguments& arguments,
     return {};
 }
 
+// Empty: the members are known by their addresses, or by the names that their owner gave them.
+std::filesystem::path hosts_file_of(const ServerArguments& arguments,
+                                    const machine::Layout& layout) {
+    if (arguments.adopted || layout.is_of_up()) return {};
+    return arguments.hosts_file.empty() ? servers::own_hosts_file(layout)
+                                        : normal_path(arguments.hosts_file);
+}
+
 Result<void> check_start(const machine::Layout& layout, const std::filesystem::path& hosts_file) {
     QUORATE_TRY(must_not_be_adopted(layout));
-    return servers::check_hosts_file_can_be_used(hosts_file);
+    return hosts_file.empty() ? Result<void>() : servers::check_hosts_file_can_be_used(hosts_file);
 }
 
 // A server that has lost its directory remembers outside of it how to join again.
@@ -262,13 +277,11 @@ Result<StartOutcome> start_server(const ServerArguments& arguments) {
 
 Result<void> serve(const ServerArguments& arguments) {
     const machine::Layout layout = home_at(arguments.dir);
-    if (const auto pid = running_up(layout))
+    if (const auto pid = running_server(layout))
         return bad_input(layout.root().string() + ": is in use by process " + std::to_string(*pid) +
                          "; stop that first");
     QUORATE_TRY(must_own(layout));
-    const std::filesystem::path hosts_file = arguments.hosts_file.empty()
-                                                 ? servers::own_hosts_file(layout)
-                                                 : home_at(arguments.hosts_file).root();
+    const std::filesystem::path hosts_file = hosts_file_of(arguments, layout);
     QUORATE_TRY(
         as_input(arguments.adopted ? check_is_adopted(layout) : check_start(layout, hosts_file)));
 

@@ -23,7 +23,7 @@ DiskSpeeds disk_speeds_in(const ClusterStatus& status, const agent::Choices& cho
     return speeds;
 }
 
-Result<void> transfer_leadership(MachineRemote& target, const ClusterStatus& status, MemberId to) {
+Result<void> transfer_leadership(ServerRemote& target, const ClusterStatus& status, MemberId to) {
     const auto leader = QUORATE_TRY(from_cluster(target.member(MemberChoice::leader)));
     const std::string name =
         std::ranges::find(status.members, to, &agent::MemberReport::member_id)->name;
@@ -34,7 +34,7 @@ Result<void> transfer_leadership(MachineRemote& target, const ClusterStatus& sta
     return {};
 }
 
-Result<void> raise_election_timeout(MachineRemote& target, const ClusterStatus& status, Span to,
+Result<void> raise_election_timeout(ServerRemote& target, const ClusterStatus& status, Span to,
                                     Span timeout) {
     const std::string title = "set election_timeout=" + to_text(to) + " for slow disks";
     // It has failed, or a person has cancelled it. Each new attempt would restart members again.
@@ -48,7 +48,7 @@ Result<void> raise_election_timeout(MachineRemote& target, const ClusterStatus& 
 
 Result<void> tune_for_slow_disks(const machine::Layout& layout, Span timeout) {
     QUORATE_TRY(must_run(layout));
-    const auto target = machine_remote(layout);
+    const auto target = std::make_unique<ServerRemote>(layout);
     const auto status = QUORATE_TRY(target->status());
     const auto setup = QUORATE_TRY(kept_setup(layout));
 

@@ -14,15 +14,10 @@ namespace quorate::cli {
 Result<void> check_replicas(std::int64_t replicas);
 Result<void> check_port_base(std::int64_t base);
 
-// The directory does not exist, is empty, or has a cluster of quorate; and this user may write to
-// it. `ports_are_named`: on the command line, for volumes that do not record them.
-Result<void> check_directory(const machine::Layout& layout, bool ports_are_named);
+// The directory does not exist, is empty, or is one of `up`; and this user may write to it.
+Result<void> check_directory(const machine::Layout& layout);
 
-// Whether the directory has neither the cluster's files nor a volume, and nothing listens on a
-// client port. An etcd that still runs may hold the last copy of the data.
-bool is_nothing_left(const machine::Layout& layout, const machine::Setup& setup);
-
-// The ports of one replica are free. With `claims`, they are claimed too.
+// The ports of one server are free. With `claims`, they are claimed too.
 Result<void> check_ports_of(const machine::Setup& setup, Ordinal ordinal,
                             PortClaims* claims = nullptr);
 

@@ -1,11 +1,13 @@
 #include "tools/quorate/up/plan.hpp"
 
+#include "adapters/backup/spool.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/config/quota.hpp"
 #include "adapters/machine/record.hpp"
 #include "adapters/places/machine/beginning.hpp"
-#include "adapters/places/machine/client_env.hpp"
 #include "adapters/places/machine/generations.hpp"
+#include "adapters/places/server/adopting.hpp"
+#include "adapters/places/server/loopback.hpp"
 #include "adapters/process/etcd_binary.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/remote/member.hpp"
@@ -71,35 +73,35 @@ Result<void> keep_what_stays(const UpArguments& arguments, const machine::Setup&
     return {};
 }
 
-// When cluster/setup.json is lost, only the ports are known. Settings that were given with --set
-// are lost.
+// A server's copies are no more than that, so those that were lost or damaged are written again.
 Result<std::optional<machine::Setup>> former_setup(const machine::Layout& layout) {
-    auto setup = machine::read_setup(layout.setup());
-    if (!setup || *setup) return setup;
-    const auto known = former_addresses(layout);
-    if (!known) return std::optional<machine::Setup>();
-    warn(layout.setup().string() + " is missing; using the cluster's previous ports, starting at " +
-         std::to_string(known->port_base) + ", and the settings in quorate.yaml");
-    machine::Setup found;
-    found.tls = known->tls;
-    found.port_base = known->port_base;
-    return std::optional(found);
+    if (!has_server(layout)) return std::nullopt;
+    if (const auto accepted = servers::accepted_proposal(layout); accepted && !kept_setup(layout))
+        QUORATE_TRY(servers::copy_shared_state(accepted->state, nullptr, layout, ""));
+    return QUORATE_TRY(kept_setup(layout));
 }
 
-Result<Desired> desired_of(const UpArguments& arguments, const machine::Layout& layout) {
-    Desired desired{default_replicas, PodManagement::parallel};
-    auto before = QUORATE_TRY(machine::read_desired(layout.desired()));
-    if (before)
-        desired = *before;
-    else if (const auto known = former_addresses(layout))
-        desired.replicas = known->replicas;
-    if (arguments.replicas) desired.replicas = static_cast<std::uint32_t>(*arguments.replicas);
-    if (arguments.policy && *arguments.policy != "ordered" && *arguments.policy != "parallel")
-        return refused("\"" + *arguments.policy + "\" is neither ordered nor parallel", "--policy");
-    if (arguments.policy)
-        desired.policy =
-            *arguments.policy == "ordered" ? PodManagement::ordered : PodManagement::parallel;
-    return desired;
+std::uint32_t replicas_of(const UpArguments& arguments, const machine::Layout& layout) {
+    if (arguments.replicas) return static_cast<std::uint32_t>(*arguments.replicas);
+    const auto accepted = servers::accepted_proposal(layout);
+    return read_replica_count(layout).value_or(accepted ? accepted->state.desired.size()
+                                                        : default_replicas);
+}
+
+// Without a server, nothing knows which cluster was here.
+Result<void> check_founding(const UpArguments& arguments, const machine::Layout& layout) {
+    if (!check_volumes_are_empty(layout))
+        return refused(
+            "has data, but the files of all its servers are lost; to go on with that "
+            "data, run: " +
+                steps_to_new_directory(layout),
+            layout.home());
+    if (!present(layout.replica_count()) || arguments.begins_empty || !arguments.from.place.empty())
+        return {};
+    return refused(
+        "had a cluster, and the directories of all its servers are gone; put them back, "
+        "restore a backup with --from STORE, or add --begin-empty",
+        layout.home());
 }
 
 // Where a machine was lost, a script starts the new one with the old command.
@@ -116,22 +118,24 @@ Result<void> check_empty_beginning(const UpArguments& arguments, const UpPlan& p
 }
 
 Result<void> check_beginning(const UpArguments& arguments, const UpPlan& plan) {
+    const machine::Layout first = plan.layout.of_replica(Ordinal{0});
+    if (!plan.before) QUORATE_TRY(check_founding(arguments, first));
     if (arguments.from.place.empty()) {
-        const machine::Beginning beginning = beginning_in(plan.layout);
+        const machine::Beginning beginning = beginning_in(first);
         if (beginning == machine::Beginning::none) return check_empty_beginning(arguments, plan);
         if (beginning != machine::Beginning::incomplete || arguments.begins_empty) return {};
         return refused(
             "an earlier attempt to create the cluster from a snapshot was interrupted; retry with "
             "--from, or begin without data with --begin-empty",
-            plan.layout.root());
+            plan.layout.home());
     }
-    if (plan.desired.replicas == 0)
+    if (plan.replicas == 0)
         return refused("needs at least one replica; add --replicas 3", "--from");
     QUORATE_TRY(moment_of(arguments.moment));
     Source source = source_of_from(arguments, plan.layout);
     source.quota = agent::quota_in_force(agent::extra_arguments_of(plan.setup.choices));
     const auto size = QUORATE_TRY(check_source(source, warn));
-    QUORATE_TRY(check_room(plan.layout.replica(Ordinal{0}), size.value));
+    QUORATE_TRY(check_room(first.replica(Ordinal{0}), size.value));
     return check_volumes_are_empty(plan.layout);
 }
 
@@ -164,14 +168,18 @@ Result<void> check_arguments_and_directory(const UpArguments& arguments,
                                            const machine::Layout& layout) {
     if (arguments.replicas) QUORATE_TRY(check_replicas(*arguments.replicas));
     if (arguments.port_base) QUORATE_TRY(check_port_base(*arguments.port_base));
-    QUORATE_TRY(must_not_be_a_server(layout, "start it with " + start_command(layout)));
+    const machine::Layout named(layout.home());
+    QUORATE_TRY(must_not_be_of_earlier_up(named));
+    if (has_server(named) || is_installed(named))
+        return refused("is the directory of a server; start it with " + start_command(named),
+                       named.root());
     QUORATE_TRY(must_own(layout));
-    QUORATE_TRY(check_directory(layout, arguments.port_base.has_value()));
+    QUORATE_TRY(check_directory(layout));
     if (const auto pid = running_up(layout))
         return refused("is in use by a running quorate up (pid " + std::to_string(*pid) +
                            "); stop it with quorate down" + in_dir(layout) +
                            ", or change its size with quorate scale",
-                       layout.root());
+                       layout.home());
     return {};
 }
 
@@ -179,13 +187,13 @@ Result<void> check_arguments_and_directory(const UpArguments& arguments,
 Result<void> plan_settings(const UpArguments& arguments,
                            const std::optional<machine::Setup>& before, UpPlan& plan) {
     machine::Setup& setup = plan.setup;
-    if (before) plan.assigned_before = before->assigned;
-    setup.assigned = QUORATE_TRY(assignments_of(arguments, plan.assigned_before));
+    setup.assigned =
+        QUORATE_TRY(assignments_of(arguments, before ? before->assigned : machine::Assignments()));
     setup.choices = QUORATE_TRY(choices_of(setup.assigned, plan.layout));
     QUORATE_TRY(machine::check_quota_is_named_once(*machine::parse_assignments(arguments.set),
                                                    setup.choices));
     QUORATE_TRY(machine::check_quota_fits_disk(before ? before->choices : agent::Choices{},
-                                               setup.choices, plan.layout.root()));
+                                               setup.choices, plan.layout.home()));
     // The settings of the backup stay wherever they came from (settle_backup).
     std::erase_if(setup.assigned, [](const auto& one) { return one.first.starts_with("backup_"); });
     plan.backup = QUORATE_TRY(settle_backup(arguments.backup, plan.layout, setup.choices));
@@ -217,18 +225,20 @@ Result<void> plan_etcd(const UpArguments& arguments, const std::optional<machine
 }  // namespace
 
 Result<UpPlan> plan_up(const UpArguments& arguments) {
-    UpPlan plan{home_at(arguments.dir), {}, {}};
-    QUORATE_TRY(check_arguments_and_directory(arguments, plan.layout));
-    const auto before = QUORATE_TRY(former_setup(plan.layout));
+    const machine::Layout first(home_at(arguments.dir).home(), Ordinal{0});
+    QUORATE_TRY(check_arguments_and_directory(arguments, first));
+    const machine::Layout layout = servers::newest_server(first);
+    const auto before = QUORATE_TRY(former_setup(layout));
+    UpPlan plan{layout, before};
     plan.setup.tls = !arguments.no_tls;
     plan.setup.port_base = static_cast<std::uint16_t>(arguments.port_base.value_or(2379));
     if (before) QUORATE_TRY(keep_what_stays(arguments, *before, plan.setup));
     QUORATE_TRY(plan_settings(arguments, before, plan));
     use_remembered_variables(plan.layout, arguments.from.place);
-    plan.desired = QUORATE_TRY(desired_of(arguments, plan.layout));
+    plan.replicas = replicas_of(arguments, layout);
     QUORATE_TRY(plan_etcd(arguments, before, plan));
     if (before) QUORATE_TRY(check_beside_rollout(plan, *before));
-    QUORATE_TRY(check_space(plan.layout, plan.desired.replicas));
+    QUORATE_TRY(check_space(plan.layout, plan.replicas));
     QUORATE_TRY(check_beginning(arguments, plan));
     return plan;
 }
@@ -236,9 +246,16 @@ Result<UpPlan> plan_up(const UpArguments& arguments) {
 Source source_of_from(const UpArguments& arguments, const machine::Layout& layout) {
     Source source = arguments.from;
     source.spool = layout.spool();
+    // The server that led last has the newest changes.
+    Instant newest;
+    for (const machine::Layout& server : servers_beside(layout))
+        if (const auto noted = backup::Spool(server.spool()).noted();
+            noted &&
+            std::exchange(newest, std::max(newest, noted->stored_until)) < noted->stored_until)
+            source.spool = server.spool();
     source.asker = former_owner(layout);
     source.moment = moment_of(arguments.moment).value_or(backup::Moment{});
-    for (source.workplace = layout.root(); !present(source.workplace);)
+    for (source.workplace = layout.home(); !present(source.workplace);)
         source.workplace = source.workplace.parent_path();
     return source;
 }

@@ -6,7 +6,6 @@
 #include <optional>
 #include <string>
 #include <vector>
-#include "adapters/machine/desired.hpp"
 #include "adapters/places/machine/backup_setup.hpp"
 #include "adapters/places/machine/setup.hpp"
 #include "tools/quorate/home.hpp"
@@ -19,7 +18,6 @@ namespace quorate::cli {
 struct UpArguments {
     std::optional<std::int64_t> replicas;
     std::string dir = working_dir;
-    std::optional<std::string> policy;
     std::string etcd;
     std::optional<std::int64_t> port_base;
     bool detach = false;
@@ -33,10 +31,10 @@ struct UpArguments {
 };
 
 struct UpPlan {
-    machine::Layout layout;
-    machine::Setup setup;
-    Desired desired;
-    machine::Assignments assigned_before = {};
+    machine::Layout layout;                // of the server that has the newest copies
+    std::optional<machine::Setup> before;  // nullopt: there is no server, and a cluster is founded
+    machine::Setup setup = {};
+    std::uint32_t replicas = 0;
     machine::BackupPlan backup = {};
     Version etcd_version = {};  // of `setup.etcd`
 };

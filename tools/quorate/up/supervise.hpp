@@ -1,4 +1,8 @@
-// The last part of `quorate up`: runs the supervisor of the agents until the cluster is stopped.
+// The last part of `quorate up`: keeps a process of `quorate server` running for each directory of
+// a server, and has the servers agree on the count that `quorate scale` has written.
+//
+// To stop or to pause, it first has all servers end their agents. An agent's last write to the
+// record needs a majority of the servers.
 #pragma once
 
 #include "adapters/machine/file_lock.hpp"
@@ -9,13 +13,7 @@ namespace quorate::cli {
 
 // In this process, with a live view of the cluster.
 Result<void> supervise_attached(const UpPlan& plan);
-// In a child without a terminal. In the parent it returns once the first agents have started.
+// In a child without a terminal. In the parent it returns once the first servers answer.
 Result<void> supervise_detached(const UpPlan& plan, const machine::FileLock& lock);
-
-// Takes the lock that an `up` or a server holds until it ends. It waits for other commands, which
-// hold that lock for a moment to see whether one runs.
-Result<machine::FileLock> lock_for_up(const machine::Layout& layout);
-// Writes the pid of this process to the lock file of `up`, where `quorate down` looks for it.
-void note_pid(const machine::FileLock& lock);
 
 }  // namespace quorate::cli

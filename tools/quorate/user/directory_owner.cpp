@@ -8,6 +8,7 @@
 #include <set>
 
 #include "adapters/places/server/directory.hpp"
+#include "core/base/limits.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/user/acting_user.hpp"
 #include "tools/quorate/user/named_files.hpp"
@@ -68,6 +69,8 @@ std::vector<fs::path> places_read_by(const Invocation& command) {
     std::vector<fs::path> places;
     const auto add = [&](const fs::path& place) {
         places.insert(places.end(), {place, machine::Layout(place).cluster()});
+        for (Ordinal replica{0}; replica.value < limits::replicas_max; ++replica.value)
+            places.push_back(machine::Layout(place, replica).root());
     };
     for (const std::string& value : command.instead_of_dir)
         add(value);
@@ -79,7 +82,7 @@ std::vector<fs::path> places_read_by(const Invocation& command) {
         return places;
     }
     if (command.dir)
-        add(home_at(command.dir->empty() ? default_dir() : *command.dir).root());
+        add(normal_path(command.dir->empty() ? default_dir() : *command.dir));
     else
         for (const std::string& value : command.paths)
             add(path_in(value));

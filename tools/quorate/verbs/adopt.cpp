@@ -42,7 +42,7 @@ struct AdoptArguments {
 
 agent::OwnersAccess with_absolute_paths(agent::OwnersAccess access) {
     for (std::string* path : {&access.cacert, &access.cert, &access.key, &access.password_file})
-        if (!path->empty()) *path = home_at(*path).root();
+        if (!path->empty()) *path = normal_path(*path);
     return access;
 }
 

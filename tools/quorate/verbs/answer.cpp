@@ -4,8 +4,8 @@
 
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/home.hpp"
-#include "tools/quorate/remote/machine.hpp"
 #include "tools/quorate/remote/pod.hpp"
+#include "tools/quorate/remote/server.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -20,7 +20,7 @@ questions::ReplicaFiles files_to_answer_from(const AnswerArguments& arguments) {
     const Ordinal replica{arguments.replica};
     if (arguments.dir.empty())
         return PodRemote(machine::Layout(kube::pod_run_dir)).files_of(replica);
-    return machine_remote(home_at(arguments.dir))->files_of(replica);
+    return ServerRemote(home_at(arguments.dir)).files_of(replica);
 }
 
 }  // namespace

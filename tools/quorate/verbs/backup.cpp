@@ -11,7 +11,7 @@
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/remote/await.hpp"
-#include "tools/quorate/remote/machine.hpp"
+#include "tools/quorate/remote/server.hpp"
 #include "tools/quorate/restore/source.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
@@ -57,7 +57,7 @@ Result<void> check_backup_home(const machine::Layout& layout, const machine::Bac
     QUORATE_TRY(must_not_be_in_a_pod(layout, "set quorate.backup with helm upgrade"));
     QUORATE_TRY(must_be_home(layout));
     QUORATE_TRY(must_own(layout));
-    if (is_server(layout)) QUORATE_TRY(must_run(layout));
+    if (!layout.is_of_up()) QUORATE_TRY(must_run(layout));
     return check_against_config(layout, change);
 }
 
@@ -65,7 +65,7 @@ Result<void> check_backup_home(const machine::Layout& layout, const machine::Bac
 Result<void> check_not_empty_beside(const machine::Layout& layout,
                                     const machine::BackupPlan& plan) {
     const auto has_data = [](const MemberReport& member) { return member.revision > Revision{1}; };
-    const ClusterStatus status = QUORATE_TRY(machine_remote(layout)->status());
+    const ClusterStatus status = QUORATE_TRY(ServerRemote(layout).status());
     if (std::ranges::any_of(status.members, has_data)) return {};
     const bool is_known = std::ranges::any_of(status.members, agent::serves_clients);
     const ScopedVariables variables = with_variables_of(plan);
@@ -79,7 +79,7 @@ Result<void> check_not_empty_beside(const machine::Layout& layout,
 
 // A script goes on at once, and what it deletes before the first snapshot is in no backup.
 bool await_first_backup(const machine::Layout& layout, const std::string& store) {
-    const auto target = machine_remote(layout);
+    const auto target = std::make_unique<ServerRemote>(layout);
     return Polling(first_backup_wait, milliseconds(200)).until([&] {
         const auto status = target->status();
         return status && status->backup.store == store &&
@@ -131,14 +131,14 @@ Result<void> change_backup(const BackupArguments& arguments, const machine::Back
     const std::string folder = without_file_scheme(store);
     if (auto open = check_service_can_write(layout, folder); !open && plan->settings.enabled)
         return open;
-    QUORATE_TRY(machine_remote(layout)->change_shared_files(
+    QUORATE_TRY(ServerRemote(layout).change_shared_files(
         [&](const machine::Layout& files) { return save_backup(files, *plan); }));
-    if (is_server(layout) && plan->is_other_store && folder.starts_with('/'))
+    if (!layout.is_of_up() && plan->is_other_store && folder.starts_with('/'))
         warn(
             "the server that leads writes the backup, so every server must have the same disk at " +
             store);
     std::cout << render(*plan, layout) << std::flush;
-    if (plan->settings.enabled && !running_up(layout))
+    if (plan->settings.enabled && !must_run(layout))
         std::cout << "it begins with the next: quorate up" << in_dir(layout) << "\n";
     else if (plan->settings.enabled)
         std::cout << (await_first_backup(layout, store) ? "the store has a backup"

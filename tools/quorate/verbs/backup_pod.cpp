@@ -48,7 +48,7 @@ Result<void> run_backup_pod(const std::filesystem::path& config) {
     const machine::Layout layout(kube::pod_run_dir);
     QUORATE_TRY(make_directory(layout.cluster()));
     QUORATE_TRY(replace_file(layout.pod(), "backup\n"));
-    const auto lock = QUORATE_TRY(machine::FileLock::attempt(layout.up_lock()));
+    const auto lock = QUORATE_TRY(machine::FileLock::attempt(layout.run_lock()));
 
     agent::BackupSpec spec = pod::backup_of_any_pod(config);
     spec.is_backup_pod = true;

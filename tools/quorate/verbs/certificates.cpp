@@ -76,7 +76,7 @@ Result<void> print_certificates(const Remote&, const std::vector<Reply<Certifica
 
 Result<void> list_certificates(const CertificatesArguments& arguments) {
     const auto target = QUORATE_TRY(find_remote(arguments, Needs::files));
-    const auto listing = QUORATE_TRY(certificates_in(*target));
+    const auto listing = QUORATE_TRY(certificates_in(*target, chosen_replicas(*target, arguments)));
     return std::visit(
         [&](const auto& found) { return print_certificates(*target, found, arguments.format); },
         listing);
@@ -103,6 +103,7 @@ void add_certificates(const Verb& program, NewLocator new_locator) {
         program.add_verb("certificates", "lists the certificates, or issues new ones");
     const Verb listing = verb.add_verb("list", "lists the purpose and expiry of each certificate");
     arguments->locator->add_options(listing);
+    arguments->add_replica(listing, "the certificates of this server or pod");
     arguments->add_format(listing);
     listing.runs([arguments] { return list_certificates(*arguments); });
     const Verb rotating = verb.add_verb("rotate", "reissues all certificates with new keys");

@@ -3,7 +3,7 @@
 #include <iostream>
 
 #include "adapters/places/machine/setup.hpp"
-#include "adapters/places/machine/supervisor.hpp"
+#include "adapters/places/server/directory.hpp"
 #include "core/findings.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/remote/agents.hpp"
@@ -32,40 +32,46 @@ void print_what_remains(const machine::Layout& layout) {
         if (disk_stalls(answer.self))
             causes += "waiting: " + named({replica}) +
                       " cannot stop, because its disk is not responding; check the storage of " +
-                      layout.replica(replica).string() + "\n";
+                      layout.of_replica(replica).replica(replica).string() + "\n";
     }
     if (causes.empty())
-        causes = "waiting: " + (running.empty() ? "quorate up" : named(running)) +
+        causes = "waiting: " + (running.empty() ? subject_of(layout) : named(running)) +
                  (running.size() > 1 ? " have" : " has") + " not stopped yet\n";
     std::cerr << causes << std::flush;
 }
 
-// `up` releases the lock when it and all its agents have ended.
-bool gone_in_time(const machine::Layout& layout, pid_t pid, Span patience) {
-    return Polling(patience, milliseconds(50)).until([&] { return running_up(layout) != pid; });
+// Its holder releases the lock when all that it runs has ended. False: nothing held it.
+Result<bool> stop_holder(const std::filesystem::path& lock, const machine::Layout& layout) {
+    const auto pid = machine::holder_of(lock);
+    if (!pid) return false;
+    const auto gone_within = [&](Span patience) {
+        return Polling(patience, milliseconds(50)).until([&] {
+            return machine::holder_of(lock) != pid;
+        });
+    };
+    if (*pid <= 1 || (::kill(*pid, SIGTERM) != 0 && errno != ESRCH))
+        return failure_of(FailureCause::other,
+                          "its holder cannot be stopped; does that belong to another user?", lock);
+    if (!gone_within(usual_stop_time)) print_what_remains(layout);
+    if (gone_within(patience_of(layout))) return true;
+    return failure_of(FailureCause::timed_out,
+                      "process " + std::to_string(*pid) + " has not exited; see " +
+                          (layout.is_of_up() ? layout.up_log().string() : "its log"));
 }
 
 Result<void> down(const std::string& dir) {
     const machine::Layout layout = home_at(dir);
     QUORATE_TRY(must_not_be_in_a_pod(layout, "use kubectl scale statefulset --replicas 0"));
-    QUORATE_TRY(must_be_home(layout));
-    const auto pid = running_up(layout);
-    if (pid) {
-        if (*pid <= 1 || ::kill(*pid, SIGTERM) != 0)
-            return failure_of(FailureCause::other,
-                              layout.up_lock().string() +
-                                  ": quorate up cannot be stopped; does it belong to "
-                                  "another user?");
-        if (!gone_in_time(layout, *pid, usual_stop_time)) print_what_remains(layout);
-        if (!gone_in_time(layout, *pid, patience_of(layout)))
-            return failure_of(FailureCause::timed_out, "quorate up (pid " + std::to_string(*pid) +
-                                                           ") has not exited; see " +
-                                                           layout.up_log().string());
+    // An earlier `up` holds the same lock as a server.
+    if (!running_up(layout) && must_not_be_of_earlier_up(layout)) QUORATE_TRY(must_be_home(layout));
+    bool something_ran = QUORATE_TRY(stop_holder(layout.up_lock(), layout));
+    // Servers, agents and etcds may still run because their parent was killed.
+    for (const machine::Layout& server : servers_beside(layout)) {
+        something_ran |= QUORATE_TRY(stop_holder(server.run_lock(), server));
+        something_ran |= QUORATE_TRY(servers::end_leftovers(server));
     }
-    // Agents and etcds may still run because their `up` was killed.
-    const auto etcd_ran = QUORATE_TRY(end_leftovers(layout));
-    std::cout << (pid || etcd_ran ? "stopped" : "nothing was running") << "; all data is kept in "
-              << layout.root().string() << std::endl;
+    std::cout << (something_ran ? "stopped" : "nothing was running") << "; all data is kept in "
+              << layout.home().string() << std::endl;
     if (is_installed(layout))
         std::cout << "this server starts again at the next boot, or with " << start_command(layout)
                   << std::endl;

@@ -19,8 +19,8 @@
 #include "tools/quorate/migration/report.hpp"
 #include "tools/quorate/print/output.hpp"
 #include "tools/quorate/remote/last_words.hpp"
-#include "tools/quorate/remote/machine.hpp"
 #include "tools/quorate/remote/operation.hpp"
+#include "tools/quorate/remote/server.hpp"
 #include "tools/quorate/verbs/migrate_plan.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
@@ -139,7 +139,7 @@ class MigrationCommand {
         if (state) return std::move(*state);
         return refused(
             std::string("has no migration plan; run quorate migrate plan") +
-                (is_server(layout_) ? " here, or go to the server on which you ran it" : ""),
+                (layout_.is_of_up() ? "" : " here, or go to the server on which you ran it"),
             layout_.root());
     }
 
@@ -155,7 +155,8 @@ class MigrationCommand {
         add_surroundings(request);
         QUORATE_TRY(files_.submit(request));
         // The old store must get its writes back also if the new cluster does not start.
-        if (aborts && !running_up(layout_)) QUORATE_TRY(serve_migration_request(layout_));
+        if (aborts && (!running_server(layout_) || is_paused(layout_)))
+            QUORATE_TRY(serve_migration_request(layout_));
         return watch(request.id);
     }
 
@@ -166,7 +167,7 @@ class MigrationCommand {
         Result<bool> switched = false;
         for (;; changes.await(seconds(1))) {
             // In this order, because the result is saved before the request is deleted.
-            const bool is_served = running_up(layout_) || is_held(files_.lock());
+            const bool is_served = must_run(layout_) || is_held(files_.lock());
             const auto request = files_.read_request();
             const auto state = QUORATE_TRY(planned());
             if (!request) return tl::unexpected(request.error());
@@ -186,7 +187,7 @@ class MigrationCommand {
                                                      : "another `migrate apply` has taken over");
             if (!is_served)
                 return failure_of(FailureCause::unreachable,
-                                  std::string(is_server(layout_) ? "this server" : "the cluster") +
+                                  subject_of(layout_) +
                                       " is no longer running; the migration goes on after " +
                                       start_command(layout_));
             if (attendance_ && !has_switched_ && state.phase == MigrationPhase::switching &&
@@ -243,10 +244,10 @@ class MigrationCommand {
     }
 
     void print_where_clients_connect() const {
-        const auto status = machine_remote(layout_)->status();
+        const auto status = ServerRemote(layout_).status();
         if (status) std::cout << "clients connect to " << endpoints_of(*status) << "\n";
         std::cout << "what they need for that is in " << layout_.client_env().string() << std::endl;
-        if (!is_server(layout_))
+        if (layout_.is_of_up())
             std::cout << "quorate up does not start at boot; for a control plane, migrate into "
                          "servers: see docs/migration.md"
                       << std::endl;
@@ -307,7 +308,7 @@ Result<void> status(const MigrateArguments& arguments) {
     }
     const auto state = QUORATE_TRY(files.read_state());
     if (!state) {
-        std::cout << "no migration was planned in " << layout.root().string()
+        std::cout << "no migration was planned in " << layout.home().string()
                   << "; select another cluster with --dir" << std::endl;
         return {};
     }

@@ -11,8 +11,8 @@
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/agents.hpp"
-#include "tools/quorate/remote/machine.hpp"
 #include "tools/quorate/remote/member.hpp"
+#include "tools/quorate/remote/server.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {
@@ -69,8 +69,8 @@ Result<void> back(const BackArguments& arguments) {
     if (present(arguments.to))
         return failure_of(FailureCause::refusal,
                           arguments.to + ": already exists; specify a new file");
-    const auto member = QUORATE_TRY(with_cause(
-        FailureCause::unreachable, machine_remote(layout)->member(MemberChoice::leader)));
+    const auto member = QUORATE_TRY(
+        with_cause(FailureCause::unreachable, ServerRemote(layout).member(MemberChoice::leader)));
     const Scratch copy(scratch_path(layout.root(), "copy"));
     const auto source = migration::etcd_source(member.client, layout.root());
     QUORATE_TRY(source->copy(copy.path()));

@@ -25,7 +25,7 @@
 #include "tools/quorate/print/output.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/agents.hpp"
-#include "tools/quorate/remote/machine.hpp"
+#include "tools/quorate/remote/server.hpp"
 #include "tools/quorate/server/service.hpp"
 
 namespace quorate::cli {
@@ -104,11 +104,11 @@ std::uint64_t disk_needed(std::uint64_t size, std::uint32_t replicas) {
 }
 
 // Fails with the next step when the source does not fit.
-Result<Capacity> check_capacity(const MachineRemote& cluster, const Trial& trial) {
+Result<Capacity> check_capacity(const ServerRemote& cluster, const Trial& trial) {
     const machine::Layout& layout = cluster.layout();
     const auto setup = QUORATE_TRY(machine::read_setup(layout.setup()));
     const auto desired = QUORATE_TRY(machine::read_desired(layout.desired()));
-    if (!setup || !desired) return refused("is not set up; run quorate up", layout.root());
+    if (!setup || !desired) return refused("lacks its settings; restart the server", layout.root());
 
     const std::uint64_t size = trial.survey.size;
     const std::uint64_t quota =
@@ -124,7 +124,8 @@ Result<Capacity> check_capacity(const MachineRemote& cluster, const Trial& trial
     if (quota != std::numeric_limits<std::uint64_t>::max()) capacity.quota = quota;
     std::vector<fs::path> volumes;
     for (const Ordinal replica : desired->ordinals())
-        if (cluster.is_here(replica)) volumes.push_back(layout.replica(replica));
+        if (cluster.is_here(replica) || layout.is_of_up())
+            volumes.push_back(layout.of_replica(replica).replica(replica));
     const fs::path seed = layout.replica(migration_replica(layout));
     for (const fs::path& volume : volumes) {
         const auto sharing = std::ranges::count_if(
@@ -285,7 +286,7 @@ Result<void> plan_migration(const PlanArguments& arguments) {
     if (const auto other = others_migration(layout);
         other && other->claim.phase != MigrationPhase::done)
         return kept_elsewhere(layout, *other, "status");
-    const auto cluster = machine_remote(layout);
+    const auto cluster = std::make_unique<ServerRemote>(layout);
     const ClusterStatus status = QUORATE_TRY(cluster->status());
     const auto member =
         QUORATE_TRY(with_cause(FailureCause::refusal, cluster->member(MemberChoice::any)));

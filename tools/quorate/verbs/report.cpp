@@ -59,7 +59,7 @@ Result<void> read_local_accounts(const ReportArguments& arguments, ReportSources
                 ": not found; specify a cluster directory or exported journals, or use "
                 "kubectl quorate report");
         std::string& name = into.accounts.name;
-        name += (name.empty() ? "" : ", ") + home_at(path).root().filename().string();
+        name += (name.empty() ? "" : ", ") + normal_path(path).filename().string();
         const migration::MigrationFiles files(local_remote(path)->migration_folder());
         std::ranges::move(questions::migration_decisions(files),
                           std::back_inserter(into.migration));
@@ -165,7 +165,7 @@ void add_report_also_of_files(const Verb& program) {
         if (!arguments->paths.empty()) return write_incident(*arguments, read_local_accounts);
         const std::string dir = arguments->dir.empty() ? default_dir() : arguments->dir;
         if (is_installed(home_at(dir))) QUORATE_TRY(must_have_joined(home_at(dir)));
-        if (!is_server(home_at(dir))) return write_incident(*arguments, read_local_accounts);
+        if (!has_server(home_at(dir))) return write_incident(*arguments, read_local_accounts);
         // The other journals of a server's cluster are on other machines.
         arguments->locator = locator_of_directory(dir);
         return write_incident(*arguments, fetch_accounts);

@@ -37,7 +37,7 @@ struct RestoreArguments : TargetArguments {
 Result<void> check_are_planned_files(const Source& given, const Source& planned) {
     for (const auto file : {&Source::place, &Source::private_key}) {
         const std::string& named = given.*file;
-        if (!named.empty() && home_at(named).root() != home_at(planned.*file).root())
+        if (!named.empty() && normal_path(named) != normal_path(planned.*file))
             return bad_input("is not the file of the plan; run quorate restore plan again", named);
         if (named.empty() && (planned.*file).starts_with('/') &&
             ::access((planned.*file).c_str(), R_OK) != 0 && errno == EACCES)

@@ -1,12 +1,10 @@
-// quorate run: runs one agent, as `quorate up` or `quorate server` starts it, or in a pod.
+// quorate run: runs one agent, on a server or in a pod.
 #include <sys/prctl.h>
 
 #include "adapters/agent/agent.hpp"
-#include "adapters/places/machine/machine_place.hpp"
 #include "adapters/places/pod/first_process.hpp"
 #include "adapters/places/pod/pod_place.hpp"
 #include "adapters/places/server/server_place.hpp"
-#include "core/base/limits.hpp"
 #include "tools/cli/commit.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
@@ -16,7 +14,6 @@ namespace {
 
 struct RunArguments {
     std::string dir = default_dir();
-    std::optional<std::int64_t> ordinal;
     std::optional<std::string> config;
     std::vector<std::string> command;
 };
@@ -37,30 +34,22 @@ Result<int> run(const RunArguments& arguments) {
             return pod::run_first_process(*container, warn);
         return run_at(pod::PodPlace::open(*arguments.config, arguments.command, warn));
     }
-    if (!arguments.ordinal) return bad_input("run: needs --config FILE in a pod, or --ordinal K");
-    if (*arguments.ordinal < 0 || *arguments.ordinal >= limits::replicas_max)
-        return bad_input("--ordinal: " + std::to_string(*arguments.ordinal) +
-                         " is not a replica; the range is 0 to " +
-                         std::to_string(limits::replicas_max - 1));
-    const Ordinal self{static_cast<std::uint32_t>(*arguments.ordinal)};
     const machine::Layout layout = home_at(arguments.dir);
-    return run_at(is_server(layout) ? servers::ServerPlace::open(layout)
-                                    : machine::MachinePlace::open(layout, self, warn));
+    QUORATE_TRY(must_be_home(layout));
+    return run_at(servers::ServerPlace::open(layout));
 }
 
 }  // namespace
 
 void add_run(const Verb& program) {
     auto arguments = std::make_shared<RunArguments>();
-    const Verb verb = program.add_verb("run", "runs one agent; used by up, server and the chart");
-    verb.add_option("--dir", arguments->dir, "directory of the cluster (outside Kubernetes)")
+    const Verb verb = program.add_verb("run", "runs one agent; used by a server and by the chart");
+    verb.add_option("--dir", arguments->dir, "directory of the server (outside Kubernetes)")
         .show_default();
-    verb.add_option("--ordinal", arguments->ordinal, "replica number (outside Kubernetes)");
-    verb.add_option("--config", arguments->config, "path to vcluster.yaml (in a StatefulSet pod)")
-        .excludes({"--ordinal"});
+    verb.add_option("--config", arguments->config, "path to vcluster.yaml (in a StatefulSet pod)");
     verb.add_option("command", arguments->command,
                     "in a pod: control plane command to start once etcd is usable, given after --")
-        .excludes({"--ordinal"});
+        .needs("--config");
     verb.runs_with_status([arguments] { return run(*arguments); });
 }
 

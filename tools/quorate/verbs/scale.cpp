@@ -1,13 +1,12 @@
 #include <iostream>
 
-#include "adapters/machine/desired.hpp"
-#include "adapters/places/machine/setup.hpp"
-#include "adapters/process/recorded_process.hpp"
+#include "adapters/places/machine/generations.hpp"
+#include "adapters/places/server/directory.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/remote/last_words.hpp"
-#include "tools/quorate/remote/machine.hpp"
+#include "tools/quorate/remote/server.hpp"
 #include "tools/quorate/up/checks.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
@@ -21,34 +20,45 @@ struct ScaleArguments {
     Duration timeout = "5m";
 };
 
-// Checks only the ports of new replicas: replicas that ran before may still be stopping.
-Result<void> check_new_ports(const machine::Layout& layout, const Desired& before,
-                             std::uint32_t replicas) {
-    auto setup = QUORATE_TRY(machine::read_setup(layout.setup()));
-    std::error_code error;
-    for (std::uint32_t i = before.replicas; i < replicas; ++i)
-        if (setup && !std::filesystem::exists(layout.agent_pid(Ordinal{i}), error) &&
-            !process::running_process(layout.etcd_pid(Ordinal{i})))
-            QUORATE_TRY(check_ports_of(*setup, Ordinal{i}));
+constexpr Span agreement_patience = seconds(15);
+
+Result<void> check_ports_of_new_servers(const machine::Layout& layout, std::uint32_t replicas) {
+    const machine::Setup setup = QUORATE_TRY(kept_setup(layout));
+    for (Ordinal replica{0}; replica.value < replicas; ++replica.value)
+        if (const machine::Layout server = layout.of_replica(replica);
+            !has_server(server) && !servers::is_marked_as_removed(server) &&
+            replica.value >= read_replica_count(layout).value_or(0))
+            QUORATE_TRY(check_ports_of(setup, replica));
     return {};
+}
+
+// Otherwise a `quorate wait` that follows could find the cluster steady at its former size.
+bool servers_agree_on(const machine::Layout& layout, std::uint32_t replicas) {
+    return Polling(agreement_patience, milliseconds(20)).until([&] {
+        const auto view = servers::ask_view(machine::layout_at(layout.home()));
+        return view && view->state && view->state->desired.size() == replicas;
+    });
 }
 
 Result<void> scale(const ScaleArguments& arguments) {
     QUORATE_TRY(check_replicas(arguments.replicas));
     const machine::Layout layout = home_at(arguments.dir);
     QUORATE_TRY(must_not_be_in_a_pod(layout, "use kubectl scale statefulset"));
-    QUORATE_TRY(must_not_be_a_server(
-        layout, "for more servers run quorate token create, for fewer quorate server remove"));
+    QUORATE_TRY(must_be_home(layout));
+    if (!layout.is_of_up())
+        return bad_input(
+            "is the directory of a server; for more servers run quorate token create, for fewer "
+            "quorate server remove",
+            layout.root());
     QUORATE_TRY(must_own(layout));
     QUORATE_TRY(must_run(layout));
-    auto before = QUORATE_TRY(machine::read_desired(layout.desired()));
-    Desired desired = before.value_or(Desired{});
     const auto replicas = static_cast<std::uint32_t>(arguments.replicas);
-    QUORATE_TRY(as_input(check_new_ports(layout, desired, replicas)));
-    desired.replicas = replicas;
-    QUORATE_TRY(machine::write_desired(layout.desired(), desired));
+    QUORATE_TRY(as_input(check_ports_of_new_servers(layout, replicas)));
+    QUORATE_TRY(write_replica_count(layout, replicas));
     warn_of_even_count(replicas);
-    MachineRemote target(layout);
+    if (replicas > 0 && !servers_agree_on(layout, replicas))
+        warn("the servers have not agreed on this yet; quorate up keeps asking them");
+    ServerRemote target(layout);
     if (!arguments.wait) {
         std::cout << (replicas == 0 ? "the cluster pauses, and keeps its data"
                                     : "the desired replica count is " + std::to_string(replicas))

@@ -108,7 +108,7 @@ void add_service_verbs(const Verb& server) {
     unit.add_option("--dir", arguments->dir, "directory of this server").show_default();
     unit.runs([arguments]() -> Result<void> {
         const std::filesystem::path program = installed_program();
-        const std::filesystem::path dir = home_at(arguments->dir).root();
+        const std::filesystem::path dir = normal_path(arguments->dir);
         std::cout << unit_text(program, dir) << std::flush;
         for (const auto& path : {program, dir})
             if (const auto usable = check_service_can_use(path); !usable)

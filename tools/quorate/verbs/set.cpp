@@ -11,9 +11,9 @@
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/agents.hpp"
-#include "tools/quorate/remote/machine.hpp"
 #include "tools/quorate/remote/member.hpp"
 #include "tools/quorate/remote/operation.hpp"
+#include "tools/quorate/remote/server.hpp"
 #include "tools/quorate/rollout/request.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
@@ -99,7 +99,7 @@ Result<machine::SetupChange> setup_change_of(const SetArguments& arguments,
 // With a quota below its data, etcd would refuse every write.
 Result<void> check_data_fits(const machine::Layout& layout, Bytes quota) {
     if (runs_no_replica(layout)) return {};
-    const ServingMember member = QUORATE_TRY(machine_remote(layout)->member(MemberChoice::any));
+    const ServingMember member = QUORATE_TRY(ServerRemote(layout).member(MemberChoice::any));
     const MemberStatus status = member.client->status(seconds(10));
     if (!status.answers)
         return refused("the size of the database is unknown; see quorate status", "quota");
@@ -111,18 +111,11 @@ Result<void> check_data_fits(const machine::Layout& layout, Bytes quota) {
 }
 
 // Returns the Setup after the change.
-Result<machine::Setup> check_change(const SetArguments& arguments, const machine::Layout& layout,
-                                    const machine::Setup& before,
+Result<machine::Setup> check_change(const machine::Layout& layout, const machine::Setup& before,
                                     const machine::SetupChange& change) {
     const machine::Setup after = QUORATE_TRY(with_change(before, change));
     QUORATE_TRY(machine::check_quota_is_named_once(change.values, after.choices));
     QUORATE_TRY(machine::check_quota_fits_disk(before.choices, after.choices, layout.root()));
-    if (after.choices.peers_over != before.choices.peers_over)
-        return refused(
-            "cannot change while the cluster runs, because restarted agents could not reach the "
-            "others; run quorate down" +
-                in_dir(layout) + ", then quorate up" + flags_of_up(arguments) + in_dir(layout),
-            "peers_over");
     if (after.choices.etcd_arguments != before.choices.etcd_arguments) {
         const process::EtcdBinary etcd =
             QUORATE_TRY(process::find_etcd(etcd_of(after, Ordinal{0}).string()));
@@ -160,8 +153,8 @@ Result<void> set_settings(const SetArguments& arguments) {
     if (arguments.set.empty() && arguments.unset.empty()) return list_settings(layout);
     QUORATE_TRY(must_own(layout));
     const auto change = QUORATE_TRY(as_input(setup_change_of(arguments, layout)));
-    if (is_server(layout)) QUORATE_TRY(must_run(layout));
-    if (!running_up(layout))
+    if (!layout.is_of_up()) QUORATE_TRY(must_run(layout));
+    if (!must_run(layout))
         return failure_of(
             FailureCause::unreachable,
             "the cluster is not running, so nothing was changed; start it with the new "
@@ -170,9 +163,9 @@ Result<void> set_settings(const SetArguments& arguments) {
     // Read first: the kept Setup is final only while no rollout runs.
     const bool is_rolling = unfinished_rollout(layout).has_value();
     const auto before = QUORATE_TRY(kept_setup(layout));
-    const auto after = QUORATE_TRY(as_input(check_change(arguments, layout, before, change)));
+    const auto after = QUORATE_TRY(as_input(check_change(layout, before, change)));
     const std::string title = title_of_change(change);
-    const auto target = machine_remote(layout);
+    const auto target = std::make_unique<ServerRemote>(layout);
     if (is_rolling || needs_restart(before.choices, after.choices))
         return roll_out(*target, {new_operation_id(), title, change}, arguments.timeout);
     QUORATE_TRY(change_without_restart(*target, change));

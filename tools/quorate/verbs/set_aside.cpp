@@ -125,7 +125,17 @@ Result<KeptInCluster> kept_to_list(const SetAsideArguments& arguments) {
         !dir.empty() && servers::is_marked_as_removed(home_at(dir)))
         return kept_of_removed_server(home_at(dir));
     const auto target = QUORATE_TRY(find_remote(arguments, Needs::files));
-    return kept_of(arguments, *target);
+    KeptInCluster kept = kept_of(arguments, *target);
+    // A scale-down leaves the data of a removed server in its directory.
+    const machine::Layout layout = home_at(arguments.locator->directory());
+    for (Ordinal replica{0}; replica.value < limits::replicas_max; ++replica.value)
+        if (const machine::Layout server = layout.of_replica(replica);
+            layout.is_of_up() && target->own_folder() && !arguments.replica &&
+            !has_server(server)) {
+            const KeptInCluster left = QUORATE_TRY(kept_of_removed_server(server));
+            std::ranges::copy(left.former_servers, std::back_inserter(kept.former_servers));
+        }
+    return kept;
 }
 
 Result<void> list_kept(const SetAsideArguments& arguments) {

@@ -1,5 +1,5 @@
-// quorate up: makes all checks (up/plan.hpp), then writes the files of the directory, then
-// supervises the agents (up/supervise.hpp). It changes nothing before all checks have passed.
+// quorate up: makes all checks (up/plan.hpp), then writes the directories of its servers, then
+// runs them (up/supervise.hpp). It changes nothing before all checks have passed.
 
 #include <algorithm>
 #include <csignal>
@@ -7,19 +7,13 @@
 #include <iostream>
 
 #include "adapters/base/files.hpp"
-#include "adapters/config/paths.hpp"
-#include "adapters/machine/desired.hpp"
-#include "adapters/machine/file_lock.hpp"
-#include "adapters/machine/sockets.hpp"
 #include "adapters/object_store/object_store.hpp"
-#include "adapters/peer/signed_report.hpp"
-#include "adapters/pki/pki.hpp"
-#include "adapters/places/machine/backup_setup.hpp"
+#include "adapters/pki/signing_key.hpp"
 #include "adapters/places/machine/beginning.hpp"
-#include "adapters/places/machine/client_env.hpp"
 #include "adapters/places/machine/generations.hpp"
-#include "adapters/places/machine/setup.hpp"
-#include "adapters/places/machine/supervisor.hpp"
+#include "adapters/places/server/directory.hpp"
+#include "adapters/places/server/loopback.hpp"
+#include "adapters/places/server/server_place.hpp"
 #include "adapters/process/recorded_process.hpp"
 #include "core/base/limits.hpp"
 #include "core/rules/etcd_versions.hpp"
@@ -34,36 +28,45 @@
 namespace quorate::cli {
 namespace {
 
-// Also without TLS in etcd, since agents authenticate each other by these certificates.
-Result<void> ensure_certificates(const std::filesystem::path& pki) {
-    QUORATE_TRY(pki::ensure_pki(pki, agent::loopback_names));
-    for (std::uint32_t i = 0; i < limits::replicas_max; ++i) {
-        const std::string file = "agent-" + std::to_string(i);
-        QUORATE_TRY(pki::ensure_certificate(pki, file, peer::agent_name(Ordinal{i})));
-    }
-    return pki::ensure_signing_key(pki / pki::signing_key_file);
+// The cluster of 0 replicas has a server too, which keeps its settings.
+Result<void> found(const UpArguments& arguments, const UpPlan& plan) {
+    const auto first_files = [&](const machine::Layout& files) -> Result<void> {
+        if (!arguments.from.place.empty()) QUORATE_TRY(announce_beginning(files));
+        return save_backup(files, plan.backup);
+    };
+    return servers::found_on_loopback(plan.layout, plan.setup, std::max(plan.replicas, 1U),
+                                      first_files);
 }
 
-// Makes folders private that an earlier release created. Agents do this for their journals and
-// logs.
-void keep_private(const machine::Layout& layout) {
-    std::error_code ignored;
-    std::vector<std::filesystem::path> folders{layout.cluster()};
-    for (std::uint32_t i = 0; i < limits::replicas_max; ++i)
-        folders.push_back(layout.replica(Ordinal{i}));
-    for (const std::filesystem::path& folder : folders)
-        std::filesystem::permissions(folder, std::filesystem::perms::owner_all, ignored);
-}
-
-Result<void> settle(const UpPlan& plan) {
+// Before any agent starts, so that each etcd starts with the new settings.
+Result<void> change_stopped_servers(const UpPlan& plan) {
     const machine::Layout& layout = plan.layout;
-    keep_private(layout);
-    QUORATE_TRY(machine::ensure_socket_directory(layout));
-    QUORATE_TRY(ensure_certificates(layout.pki()));
-    QUORATE_TRY(save_backup(layout, plan.backup));
-    QUORATE_TRY(machine::write_setup(layout.setup(), plan.setup));
-    QUORATE_TRY(machine::write_desired(layout.desired(), plan.desired));
-    return write_client_env(layout, plan.setup, plan.desired.replicas);
+    const bool has_new_settings = plan.setup != plan.before || plan.backup.is_changed;
+    const bool scales = plan.replicas > 0 && servers::needs_scaling(layout, plan.replicas);
+    if (!has_new_settings && !scales) return {};
+    auto stopped = QUORATE_TRY(servers::StoppedServers::open(layout));
+    const auto write_settings = [&](const machine::Layout& files) -> Result<void> {
+        QUORATE_TRY(save_backup(files, plan.backup));
+        return write_setup(files.setup(), plan.setup);
+    };
+    if (has_new_settings)
+        if (auto changed = servers::change_shared_files(layout, write_settings, stopped.asker()); !changed)
+            return failure_of(FailureCause::refusal,
+                              "the settings cannot change (" + text_of(changed.error()) +
+                                  "); run quorate up without the change, and then quorate status",
+                              layout.home());
+    // Without a majority the servers start all the same, and quorate status has the next step.
+    if (scales) std::ignore = servers::scale_on_loopback(layout, plan.replicas, stopped.asker());
+    return {};
+}
+
+// A server would find an expired CA too, but only write that to its log.
+Result<void> renew_certificates_of_servers(const machine::Layout& any) {
+    for (const machine::Layout& layout : servers_beside(any))
+        if (const auto local = servers::read_local_server(layout);
+            local && present(layout.pki() / "ca.crt"))
+            QUORATE_TRY(ensure_certificates(layout, *local));
+    return {};
 }
 
 // A store holds the data of a cluster, but neither its settings nor its CA.
@@ -91,50 +94,34 @@ void print_what_was_not_restored(const UpPlan& plan, const Source& source, bool 
               << in_dir(plan.layout) << std::endl;
 }
 
-// Creates the folder of the lock file. When `up` is refused, `undo` removes what was created.
-Result<void> make_cluster_folder(const machine::Layout& layout, std::function<void()>& undo) {
-    std::error_code error;
-    const bool root_was_there = std::filesystem::exists(layout.root(), error);
-    if (std::filesystem::exists(layout.cluster(), error)) {
-        undo = [] {};
-        return {};
-    }
-    std::filesystem::create_directories(layout.cluster(), error);
-    if (error)
-        return refused("cannot be created: " + error.message() + "; choose another with --dir",
-                       layout.cluster());
-    std::filesystem::permissions(layout.cluster(), std::filesystem::perms::owner_all, error);
-    undo = [layout, root_was_there] {
-        std::error_code ignored;
-        std::filesystem::remove_all(layout.cluster(), ignored);
-        if (!root_was_there) std::filesystem::remove(layout.root(), ignored);
-    };
-    return {};
-}
-
-// An etcd that has outlived the last `up` and its agents keeps serving, unless this `up` would
-// start it differently or replaces its data.
+// The servers of an `up` that was killed. An etcd that has outlived them keeps serving, unless this
+// `up` would start it differently or replaces its data.
 Result<void> settle_leftovers(const UpArguments& arguments, const UpPlan& plan) {
-    const auto before = machine::read_setup(plan.layout.setup()).value_or(std::nullopt);
     const auto of_etcd = [](const machine::Setup& setup) {
-        return std::tie(setup.etcd, setup.tls, setup.port_base, setup.choices.etcd_arguments,
-                        setup.choices.snapshot_count, setup.choices.quota);
+        return std::tie(setup.etcd, setup.choices.etcd_arguments, setup.choices.snapshot_count,
+                        setup.choices.quota);
     };
-    if (before && of_etcd(*before) == of_etcd(plan.setup) && arguments.from.place.empty())
-        return end_leftover_agents(plan.layout);
-    if (QUORATE_TRY(end_leftovers(plan.layout)))
+    const bool keeps_etcd =
+        plan.before && of_etcd(*plan.before) == of_etcd(plan.setup) && arguments.from.place.empty();
+    bool etcd_ran = false;
+    for (const machine::Layout& server : servers_beside(plan.layout)) {
+        QUORATE_TRY(process::stop_leftover(server.server_pid(), Span{}));
+        QUORATE_TRY(servers::end_leftover_agents(server));
+        if (!keeps_etcd) etcd_ran |= QUORATE_TRY(servers::end_leftovers(server));
+    }
+    if (etcd_ran)
         std::cout << "stopped the etcd that was still running, because its settings change"
                   << std::endl;
     return {};
 }
 
-// Also takes the ports of surplus replicas, which run until their members are removed.
+// Also takes the ports of surplus servers, which run until their members are removed.
 Result<void> check_all_ports(const UpPlan& plan, PortClaims& claims) {
-    const std::uint32_t replicas = plan.desired.replicas;
-    for (std::uint32_t i = 0; replicas > 0 && i < limits::replicas_max; ++i)
-        if ((i < replicas || is_still_member(plan.layout, Ordinal{i})) &&
-            !process::running_process(plan.layout.etcd_pid(Ordinal{i})))
-            QUORATE_TRY(check_ports_of(plan.setup, Ordinal{i}, &claims));
+    for (Ordinal replica{0}; replica.value < limits::replicas_max; ++replica.value)
+        if (const machine::Layout server = plan.layout.of_replica(replica);
+            (replica.value < std::max(plan.replicas, 1U) || has_server(server)) &&
+            !process::running_process(server.etcd_pid(replica)))
+            QUORATE_TRY(check_ports_of(plan.setup, replica, &claims));
     return {};
 }
 
@@ -165,49 +152,48 @@ void print_kept_settings(const UpArguments& arguments, const machine::Assignment
     }
 }
 
-// `undo`: deletes what this command has created; empty if the directory held something before.
-Result<void> settle_with_snapshot(const UpArguments& arguments, const UpPlan& plan,
-                                  const std::function<void()>& undo) {
-    const machine::Layout& layout = plan.layout;
-    // Until a restore has succeeded, no later `up` may begin with an empty cluster. That later one
-    // must also know that the CA is not the one that clients have.
-    const std::filesystem::path new_ca = layout.cluster() / "ca-is-new";
-    auto written = announce_beginning(layout);
-    if (written && !present(layout.pki() / "ca.crt")) written = replace_file(new_ca, "");
-    if (written) written = settle(plan);
-    if (!written) return written;
-    std::error_code error;
-    const auto name = stage_beginning(layout, source_of_from(arguments, layout), warn);
-    if (name) {
-        std::cout << "starting with the data from " << *name << std::endl;
-        print_what_was_not_restored(plan, arguments.from, std::filesystem::remove(new_ca, error));
-        return {};
-    }
-    if (undo && name.error().cause == FailureCause::needs_consent) {
-        // All in the directory is of this command, which is to change nothing.
-        for (const std::string& made : names_in(layout.root()).value_or(std::vector<std::string>()))
-            std::filesystem::remove_all(layout.root() / made, error);
-        undo();
-    } else {
-        // A setting of this command, such as a small quota, may be the cause.
-        machine::Setup setup = plan.setup;
-        setup.assigned = plan.assigned_before;
-        if (auto put = machine::write_setup(layout.setup(), setup); !put)
-            warn(text_of(put.error()));
-    }
-    return unusable(name.error());
+Result<void> stage_snapshot(const UpArguments& arguments, const UpPlan& plan) {
+    const machine::Layout first = plan.layout.of_replica(Ordinal{0});
+    if (!has_server(first))
+        return failure_of(FailureCause::refusal,
+                          "has lost most of its servers; choose a new directory with --dir",
+                          first.home());
+    // Until a restore has succeeded, no later `up` may begin with an empty cluster.
+    QUORATE_TRY(announce_beginning(first));
+    const bool has_new_ca = !present(first.record());
+    const auto name =
+        stage_beginning(first, plan.setup, source_of_from(arguments, plan.layout), warn);
+    if (!name) return unusable(name.error());
+    std::cout << "starting with the data from " << *name << std::endl;
+    print_what_was_not_restored(plan, arguments.from, has_new_ca);
+    return {};
 }
 
-Result<void> settle_without_snapshot(const UpArguments& arguments, const UpPlan& plan) {
-    QUORATE_TRY(settle(plan));
-    return settle_earlier_beginning(arguments, plan.layout);
+Result<void> settle(const UpArguments& arguments, const UpPlan& plan, PortClaims& claims) {
+    QUORATE_TRY(settle_leftovers(arguments, plan));
+    QUORATE_TRY(as_input(check_all_ports(plan, claims)));
+    QUORATE_TRY(renew_certificates_of_servers(plan.layout));
+    QUORATE_TRY(plan.before ? change_stopped_servers(plan) : found(arguments, plan));
+    QUORATE_TRY(arguments.from.place.empty()
+                    ? settle_earlier_beginning(arguments, plan.layout.of_replica(Ordinal{0}))
+                    : stage_snapshot(arguments, plan));
+    return write_replica_count(plan.layout, plan.replicas);
+}
+
+// A founding that has failed leaves nothing: its servers have never run, and have no data.
+void undo_founding(const std::filesystem::path& home, const std::vector<std::string>& kept,
+                   bool home_was_there) {
+    std::error_code ignored;
+    for (const std::string& name : names_in(home).value_or(kept))
+        if (std::ranges::count(kept, name) == 0) std::filesystem::remove_all(home / name, ignored);
+    if (!home_was_there) std::filesystem::remove(home, ignored);
 }
 
 void print_remarks(const UpArguments& arguments, const UpPlan& plan) {
     std::cout << "using etcd " << to_text(plan.etcd_version) << " (" << plan.setup.etcd.string()
               << ")" << std::endl;
     if (plan.backup.is_changed) std::cout << render(plan.backup, plan.layout) << std::flush;
-    warn_of_even_count(plan.desired.replicas);
+    warn_of_even_count(plan.replicas);
     print_kept_settings(arguments, plan.setup.assigned);
     if (const auto rollout = unfinished_rollout(plan.layout))
         std::cout << "an unfinished operation goes on: " << rollout->title
@@ -222,24 +208,18 @@ Result<void> up(const UpArguments& arguments) {
         return tl::unexpected(plan.error());
     if (!plan) return failure_of(FailureCause::input, plan.error());
     const machine::Layout& layout = plan->layout;
-    std::error_code error;
-    const bool was_empty =
-        !present(layout.root()) || std::filesystem::is_empty(layout.root(), error);
-    std::function<void()> undo;
-    QUORATE_TRY(as_input(make_cluster_folder(layout, undo)));
-    const auto held = QUORATE_TRY(as_input(lock_for_up(layout)));
-    note_pid(held);  // at once: `down` would signal the pid of an earlier run
-    QUORATE_TRY(settle_leftovers(arguments, *plan));
+    const bool home_was_there = present(layout.home());
+    if (!home_was_there)
+        if (const auto made = make_directory(layout.home()); !made)
+            return bad_input(made.error().what + "; choose another with --dir", layout.home());
+    const auto names_before = QUORATE_TRY(names_in(layout.home()));
+    const auto held = QUORATE_TRY(as_input(machine::take_with_pid(layout.up_lock())));
     PortClaims claims;
-    if (auto free = check_all_ports(*plan, claims); !free) {
-        undo();
-        return as_input(free);
+    if (auto settled = settle(arguments, *plan, claims); !settled) {
+        if (!plan->before) undo_founding(layout.home(), names_before, home_was_there);
+        return settled;
     }
-    QUORATE_TRY(arguments.from.place.empty()
-                    ? settle_without_snapshot(arguments, *plan)
-                    : settle_with_snapshot(arguments, *plan, was_empty ? undo : nullptr));
     print_remarks(arguments, *plan);
-    machine::block_signals();
     const Result<void> ended =
         arguments.detach ? supervise_detached(*plan, held) : supervise_attached(*plan);
     std::cout.clear();  // the result of this verb is the cluster, not its output
@@ -250,18 +230,18 @@ Result<void> up(const UpArguments& arguments) {
 
 void add_up(const Verb& program) {
     auto arguments = std::make_shared<UpArguments>();
-    const Verb verb =
-        program.add_verb("up", "runs a cluster on this machine, for clients on 127.0.0.1");
+    const Verb verb = program.add_verb(
+        "up", "runs a cluster on this machine, with its servers on 127.0.0.1, .2 and so on");
     verb.add_option("--replicas", arguments->replicas, "number of replicas, 0 to 9; default: 3");
     // After `quorate down` on a server, `up` must not found a new cluster on its ports.
     arguments->dir = default_dir();
     verb.add_option("--dir", arguments->dir, "directory for all data of the cluster")
         .show_default();
-    verb.add_option("--policy", arguments->policy, "parallel (default) or ordered");
     verb.add_option("--etcd", arguments->etcd,
                     "etcd binary, or a bundled release such as 3.7; default: the bundled 3.6, or "
                     "else etcd from PATH");
-    verb.add_option("--port-base", arguments->port_base, "first port of replica 0; default: 2379");
+    verb.add_option("--port-base", arguments->port_base,
+                    "first of five ports, the same for all servers; default: 2379");
     verb.add_option("--from", arguments->from.place,
                     "create the cluster from this snapshot store or snapshot file");
     verb.add_option("--snapshot", arguments->from.name,

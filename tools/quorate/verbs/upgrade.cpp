@@ -10,8 +10,8 @@
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/remote/await.hpp"
-#include "tools/quorate/remote/machine.hpp"
 #include "tools/quorate/remote/operation.hpp"
+#include "tools/quorate/remote/server.hpp"
 #include "tools/quorate/remote/target.hpp"
 #include "tools/quorate/rollout/release_change.hpp"
 #include "tools/quorate/rollout/request.hpp"
@@ -30,10 +30,10 @@ struct UpgradeArguments {
     Duration timeout = "5m";
 };
 
-// One run of `quorate upgrade` on a machine or a server.
+// One run of `quorate upgrade` on servers.
 class Upgrade {
   public:
-    Upgrade(const UpgradeArguments& arguments, MachineRemote& target, Span timeout)
+    Upgrade(const UpgradeArguments& arguments, ServerRemote& target, Span timeout)
         : arguments_(arguments), target_(target), timeout_(timeout) {}
 
     Result<void> run() {
@@ -68,7 +68,7 @@ class Upgrade {
     }
 
     Result<void> find_binaries() {
-        if (arguments_.etcd.empty() && !is_server(target_.layout()))
+        if (arguments_.etcd.empty() && target_.layout().is_of_up())
             return refused("is required: name the etcd to switch to", "--etcd");
         const machine::Setup setup = QUORATE_TRY(kept_setup(target_.layout()));
         etcd_arguments_ = setup.choices.etcd_arguments;
@@ -177,7 +177,7 @@ class Upgrade {
     }
 
     const UpgradeArguments& arguments_;
-    MachineRemote& target_;
+    ServerRemote& target_;
     Span timeout_;
     std::vector<EtcdBinary> binaries_;  // the wanted one, then those that may be used on the way
     bool is_set_everywhere_ = false;    // every replica is meant to run the wanted binary
@@ -189,7 +189,7 @@ Result<void> upgrade(const UpgradeArguments& arguments) {
     QUORATE_TRY(must_not_be_in_a_pod(layout, upgrade_with_helm));
     QUORATE_TRY(must_own(layout));
     QUORATE_TRY(must_run(layout));
-    return Upgrade(arguments, *machine_remote(layout), arguments.timeout).run();
+    return Upgrade(arguments, *std::make_unique<ServerRemote>(layout), arguments.timeout).run();
 }
 
 struct HelmUpgradeArguments : TargetArguments {

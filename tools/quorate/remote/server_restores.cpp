@@ -1,4 +1,4 @@
-// MachineRemote::restores(): the volumes are folders, and the plan is kept beside them.
+// ServerRemote::restores(): the volumes are folders, and the plan is kept beside them.
 #include <iostream>
 
 #include "adapters/base/files.hpp"
@@ -11,17 +11,17 @@
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/migration/claim.hpp"
-#include "tools/quorate/remote/machine.hpp"
 #include "tools/quorate/remote/restores.hpp"
+#include "tools/quorate/remote/server.hpp"
 
 namespace quorate::cli {
 namespace {
 
 namespace fs = std::filesystem;
 
-class MachineRestores final : public Restores {
+class ServerRestores final : public Restores {
   public:
-    MachineRestores(const MachineRemote& remote, machine::Setup setup)
+    ServerRestores(const ServerRemote& remote, machine::Setup setup)
         : remote_(remote), layout_(remote.layout()), setup_(std::move(setup)) {}
 
     Result<std::optional<ClusterRecord>> record() const override {
@@ -36,13 +36,13 @@ class MachineRestores final : public Restores {
         for (std::string* path : {&source.place, &source.private_key})
             if (!path->empty() && !store::is_url(*path) && present(*path))
                 *path = fs::absolute(*path);
-        return source_for(layout_, source);
+        return source_for(layout_, setup_, source);
     }
 
     fs::path spool() const override { return layout_.spool(); }
 
     Result<void> check_size(const fs::path& snapshot) const override {
-        const Bytes quota = QUORATE_TRY(source_for(layout_, {})).quota;
+        const Bytes quota = QUORATE_TRY(source_for(layout_, setup_, {})).quota;
         Ordinal first{0};
         while (!remote_.is_here(first))
             ++first.value;
@@ -96,7 +96,7 @@ class MachineRestores final : public Restores {
 
     Result<void> upload(const UploadPlace& place, OperationId id,
                         const RestorePlan& plan) const override {
-        Source source = QUORATE_TRY(source_for(layout_, plan.source));
+        Source source = QUORATE_TRY(source_for(layout_, setup_, plan.source));
         source.quota = place.quota;
         const disk::Volume volume{layout_.replica(place.seed)};
         const agent::Staging staging = QUORATE_TRY(agent::Staging::begin_upload(volume, id));
@@ -105,17 +105,17 @@ class MachineRestores final : public Restores {
     }
 
   private:
-    const MachineRemote& remote_;
+    const ServerRemote& remote_;
     const machine::Layout& layout_;
     const machine::Setup setup_;
 };
 
 }  // namespace
 
-Result<std::unique_ptr<Restores>> MachineRemote::restores(const std::string&) const {
+Result<std::unique_ptr<Restores>> ServerRemote::restores(const std::string&) const {
     QUORATE_TRY(check_owner());
     machine::Setup setup = QUORATE_TRY(kept_setup(layout()));
-    return std::make_unique<MachineRestores>(*this, std::move(setup));
+    return std::make_unique<ServerRestores>(*this, std::move(setup));
 }
 
 }  // namespace quorate::cli

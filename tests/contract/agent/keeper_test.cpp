@@ -1,6 +1,5 @@
-// The program beside etcd, with shells in its place: when it is started, how it is stopped, and
-// when it is started again.
-#include "adapters/agent/side_program.hpp"
+// The child of a Keeper, which is a shell here.
+#include "adapters/process/keeper.hpp"
 
 #include <gtest/gtest.h>
 #include <signal.h>
@@ -19,9 +18,10 @@ namespace {
 
 namespace fs = std::filesystem;
 
-struct ControlPlaneTest : testing::Test {
-    SideProgramSpec shell(const std::string& script) const {
-        SideProgramSpec spec;
+struct KeptChild : testing::Test {
+    process::KeptProgram shell(const std::string& script) const {
+        process::KeptProgram spec;
+        spec.name = "control plane";
         spec.program = "/bin/sh";
         spec.arguments = {"-c", script};
         spec.environment = {"PATH=/usr/bin:/bin", "OUT=" + out().string()};
@@ -29,15 +29,15 @@ struct ControlPlaneTest : testing::Test {
         spec.grace = hours(1);
         return spec;
     }
-    void make(SideProgramSpec spec) {
-        control_plane.emplace(
+    void make(process::KeptProgram spec) {
+        keeper.emplace(
             loop, std::move(spec),
-            SideProgram::Hooks{
-                [this](log::Level, const std::string& line) { lines += line + "\n"; }, [] {}});
+            process::Keeper::Hooks{
+                [this](const std::string& line) { lines += line + "\n"; }});
     }
-    void start(SideProgramSpec spec) {
+    void start(process::KeptProgram spec) {
         make(std::move(spec));
-        control_plane->etcd_is(EtcdUse::usable);
+        keeper->allow_start(true);
     }
 
     template <class Condition>
@@ -63,7 +63,7 @@ struct ControlPlaneTest : testing::Test {
     test::TempDir dir;
     Loop loop;
     std::string lines;
-    std::optional<SideProgram> control_plane;
+    std::optional<process::Keeper> keeper;
 };
 
 // Prints its pid, and runs on.
@@ -72,132 +72,139 @@ constexpr const char* stays = "echo $$ >> $OUT; exec sleep 1000";
 constexpr const char* ends_in_order =
     "trap 'echo bye >> $OUT; exit 0' TERM; echo $$ >> $OUT; while :; do sleep 0.02; done";
 
-TEST_F(ControlPlaneTest, IsNotStartedUntilEtcdIsUsable) {
+TEST_F(KeptChild, IsNotStartedUntilThatIsAllowed) {
     make(shell(stays));
-    control_plane->etcd_is(EtcdUse::not_usable);
-    EXPECT_FALSE(control_plane->running());
-    control_plane->etcd_is(EtcdUse::usable);
-    EXPECT_TRUE(control_plane->running());
+    keeper->allow_start(false);
+    EXPECT_FALSE(keeper->running());
+    keeper->allow_start(true);
+    EXPECT_TRUE(keeper->running());
     EXPECT_TRUE(await_words(1));
 }
 
-TEST_F(ControlPlaneTest, IsLeftAloneWhileEtcdIsAway) {
+TEST_F(KeptChild, IsLeftAloneWhileNoStartIsAllowed) {
     start(shell(stays));
     ASSERT_TRUE(await_words(1));
-    control_plane->etcd_is(EtcdUse::not_usable);
-    control_plane->etcd_is(EtcdUse::usable);
-    EXPECT_TRUE(control_plane->running());
+    keeper->allow_start(false);
+    keeper->allow_start(true);
+    EXPECT_TRUE(keeper->running());
     EXPECT_TRUE(exists(words().front()));
-    EXPECT_EQ(control_plane->report(),
-              (ControlPlaneReport{true, std::stoi(words().front()), 0, ""}));
+    EXPECT_EQ(keeper->pid(), std::stoi(words().front()));
 }
 
-TEST_F(ControlPlaneTest, ThatEndedByItselfIsStartedAgainReportedAndCounted) {
+TEST_F(KeptChild, ThatEndedByItselfIsStartedAgainReportedAndCounted) {
     start(shell("echo $$ >> $OUT; exit 3"));
     ASSERT_TRUE(await_words(3));
-    EXPECT_GE(control_plane->exits(), 2U);
+    EXPECT_GE(keeper->exits(), 2U);
     EXPECT_NE(lines.find("control plane: exited unexpectedly, exit status 3; restarting in"),
               std::string::npos)
         << lines;
-    EXPECT_EQ(control_plane->report().last_exit, "exited unexpectedly, exit status 3");
+    EXPECT_EQ(keeper->last_exit(), "exited unexpectedly, exit status 3");
 }
 
-TEST_F(ControlPlaneTest, ThatEndedWhileEtcdIsAwayWaitsForIt) {
+TEST_F(KeptChild, ThatEndedWaitsUntilAStartIsAllowed) {
     start(shell(stays));
     ASSERT_TRUE(await_words(1));
-    control_plane->etcd_is(EtcdUse::not_usable);
+    keeper->allow_start(false);
     ::kill(std::stoi(words().front()), SIGKILL);
-    ASSERT_TRUE(await([&] { return control_plane->exits() == 1; }));
+    ASSERT_TRUE(await([&] { return keeper->exits() == 1; }));
     // This is longer than the longest pause before a new start.
     Timer later(loop);
     bool passed = false;
     later.set(milliseconds(200), [&] { passed = true; });
     ASSERT_TRUE(await([&] { return passed; }));
-    EXPECT_FALSE(control_plane->running());
-    control_plane->etcd_is(EtcdUse::usable);
+    EXPECT_FALSE(keeper->running());
+    keeper->allow_start(true);
     EXPECT_TRUE(await_words(2));
 }
 
-TEST_F(ControlPlaneTest, ThatCannotBeStartedIsTriedAgain) {
-    SideProgramSpec spec = shell("");
+TEST_F(KeptChild, ThatMayExitIsStartedAgainWithoutAFailure) {
+    process::KeptProgram spec = shell("echo $$ >> $OUT");
+    spec.may_exit = true;
+    start(spec);
+    ASSERT_TRUE(await_words(2));
+    EXPECT_EQ(keeper->exits(), 0U) << lines;
+}
+
+TEST_F(KeptChild, ThatCannotBeStartedIsTriedAgain) {
+    process::KeptProgram spec = shell("");
     spec.program = dir / "missing";
     start(spec);
-    EXPECT_TRUE(await([&] { return control_plane->exits() >= 2; }));
+    EXPECT_TRUE(await([&] { return keeper->exits() >= 2; }));
     EXPECT_NE(lines.find("missing: cannot run: No such file or directory; restarting"),
               std::string::npos)
         << lines;
 }
 
-TEST_F(ControlPlaneTest, IsAwayWhenItsStopIsReported) {
+TEST_F(KeptChild, IsAwayWhenItsStopIsReported) {
     start(shell(ends_in_order));
     ASSERT_TRUE(await_words(1));
     std::vector<std::string> words_then;
     bool existed_then = true;
     bool notified = false;
-    control_plane->stop([&] {
+    keeper->stop([&] {
         words_then = words();
         existed_then = exists(words_then.front());
         notified = true;
     });
-    EXPECT_FALSE(control_plane->running()) << "it is on its way out";
+    EXPECT_FALSE(keeper->running()) << "it is on its way out";
     ASSERT_TRUE(await([&] { return notified; }));
     EXPECT_EQ(words_then.back(), "bye");
     EXPECT_FALSE(existed_then);
-    EXPECT_EQ(control_plane->exits(), 0U);
+    EXPECT_EQ(keeper->exits(), 0U);
 }
 
-TEST_F(ControlPlaneTest, ThatDoesNotRunIsStoppedAtOnce) {
+TEST_F(KeptChild, ThatDoesNotRunIsStoppedAtOnce) {
     make(shell(stays));
     bool notified = false;
-    control_plane->stop([&] { notified = true; });
+    keeper->stop([&] { notified = true; });
     EXPECT_TRUE(notified);
 }
 
-TEST_F(ControlPlaneTest, AskedTwiceToStopItAnswersBoth) {
+TEST_F(KeptChild, AskedTwiceToStopItAnswersBoth) {
     start(shell(ends_in_order));
     ASSERT_TRUE(await_words(1));
     int notified = 0;
-    control_plane->stop([&] { ++notified; });
-    control_plane->stop([&] { ++notified; });
+    keeper->stop([&] { ++notified; });
+    keeper->stop([&] { ++notified; });
     EXPECT_TRUE(await([&] { return notified == 2; }));
 }
 
-TEST_F(ControlPlaneTest, ThatDoesNotStopIsKilledAfterItsGraceWithAllItStarted) {
-    SideProgramSpec spec =
+TEST_F(KeptChild, ThatDoesNotStopIsKilledAfterItsGraceWithAllItStarted) {
+    process::KeptProgram spec =
         shell("trap '' TERM; sleep 1000 & echo $! >> $OUT; while :; do sleep 0.02; done");
     spec.grace = milliseconds(50);
     start(spec);
     ASSERT_TRUE(await_words(1));
     bool notified = false;
-    control_plane->stop([&] { notified = true; });
+    keeper->stop([&] { notified = true; });
     ASSERT_TRUE(await([&] { return notified; }));
     EXPECT_TRUE(await([&] { return !exists(words().front()); }));
     EXPECT_NE(lines.find("killed"), std::string::npos) << lines;
 }
 
-TEST_F(ControlPlaneTest, ThatWasStoppedIsStartedWhenEtcdIsUsableAgain) {
+TEST_F(KeptChild, ThatWasStoppedIsStartedWhenThatIsAllowedAgain) {
     start(shell(ends_in_order));
     ASSERT_TRUE(await_words(1));
     bool notified = false;
-    control_plane->stop([&] { notified = true; });
+    keeper->stop([&] { notified = true; });
     ASSERT_TRUE(await([&] { return notified; }));
-    EXPECT_FALSE(control_plane->running());
-    control_plane->etcd_is(EtcdUse::usable);
-    EXPECT_TRUE(control_plane->running());
+    EXPECT_FALSE(keeper->running());
+    keeper->allow_start(true);
+    EXPECT_TRUE(keeper->running());
 }
 
-TEST_F(ControlPlaneTest, ThatLeftIsNeverStartedAgain) {
+TEST_F(KeptChild, ThatLeftIsNeverStartedAgain) {
     start(shell(ends_in_order));
     ASSERT_TRUE(await_words(1));
     bool notified = false;
-    control_plane->leave([&] { notified = true; });
-    control_plane->etcd_is(EtcdUse::usable);
+    keeper->leave([&] { notified = true; });
+    keeper->allow_start(true);
     ASSERT_TRUE(await([&] { return notified; }));
-    control_plane->etcd_is(EtcdUse::usable);
-    EXPECT_FALSE(control_plane->running());
+    keeper->allow_start(true);
+    EXPECT_FALSE(keeper->running());
 }
 
-TEST_F(ControlPlaneTest, GetsTheSignalsThatArePassedOn) {
+TEST_F(KeptChild, GetsTheSignalsThatArePassedOn) {
     start(
         shell("for s in HUP USR1 USR2; do trap \"echo $s >> $OUT\" $s; done; echo ready >> $OUT; "
               "while :; do sleep 0.02; done"));
@@ -205,14 +212,14 @@ TEST_F(ControlPlaneTest, GetsTheSignalsThatArePassedOn) {
     std::size_t seen = 1;
     for (const auto& [number, name] :
          {std::pair(SIGHUP, "HUP"), std::pair(SIGUSR1, "USR1"), std::pair(SIGUSR2, "USR2")}) {
-        control_plane->signal(number);
+        keeper->signal(number);
         ASSERT_TRUE(await_words(++seen)) << name;
         EXPECT_EQ(words().back(), name);
     }
-    EXPECT_EQ(control_plane->exits(), 0U);
+    EXPECT_EQ(keeper->exits(), 0U);
 }
 
-TEST_F(ControlPlaneTest, HasExactlyTheEnvironmentItWasGiven) {
+TEST_F(KeptChild, HasExactlyTheEnvironmentItWasGiven) {
     ::setenv("QUORATE_SECRET", "not for it", 1);
     start(shell("env > $OUT.new; mv $OUT.new $OUT; exec sleep 1000"));
     ASSERT_TRUE(await_words(1));

@@ -1,17 +1,12 @@
-#include "adapters/places/machine/machine_place.hpp"
+#include "adapters/places/machine/starting_config.hpp"
 #include <utility>
-#include "adapters/agent/certificates.hpp"
 #include "adapters/agent/etcd_start.hpp"
 #include "adapters/base/own_program.hpp"
 #include "adapters/base/wording.hpp"
-#include "adapters/machine/file_watch.hpp"
 #include "adapters/machine/home.hpp"
 #include "adapters/machine/record.hpp"
-#include "adapters/machine/sockets.hpp"
-#include "adapters/machine/store.hpp"
 #include "adapters/pki/ca_rotation.hpp"
 #include "adapters/pki/signing_key.hpp"
-#include "adapters/places/machine/addresses.hpp"
 #include "adapters/places/machine/backup_setup.hpp"
 #include "adapters/places/machine/beginning.hpp"
 #include "adapters/places/machine/generations.hpp"
@@ -30,7 +25,7 @@ agent::BackupSpec backup_spec_of(const Layout& layout, Ordinal self,
     backup.signing_key = layout.pki() / pki::signing_key_file;
     backup.report = layout.log(self) / "backup.json";
     backup.etcd = etcd;
-    agent::SideProgramSpec& program = backup.program;
+    process::KeptProgram& program = backup.program;
     program.name = "backup";
     program.program = own_program();
     program.arguments = {"--dir", layout.root(), "--spool", layout.spool()};
@@ -45,10 +40,9 @@ agent::BackupSpec backup_spec_of(const Layout& layout, Ordinal self,
 
 // An etcd that still runs decides. Otherwise the record does, and while that cannot be read, the
 // replica starts as it did last time.
-OperationId generation_of(const agent::AgentConfig& config, const Layout& layout,
-                          const Seal& seal) {
+OperationId generation_of(const agent::AgentConfig& config, const Layout& layout) {
     if (const auto running = agent::generation_of_running_etcd(config.paths)) return *running;
-    const auto record = read_record(layout.record(), seal);
+    const auto record = read_record(layout.record());
     if (record && *record) return generation_to_start(**record, config.self);
     return agent::last_etcd_start(config.paths).generation;
 }
@@ -94,10 +88,10 @@ bool is_on_trial(const agent::AgentConfig& config, const Layout& layout) {
 }
 
 // Sets `config.generation`. One that cannot start is reported, and the kept Setup runs instead.
-Result<Start> choose_generation(agent::AgentConfig& config, const Layout& layout, const Seal& seal,
+Result<Start> choose_generation(agent::AgentConfig& config, const Layout& layout,
                                 const ChangeSharedFiles& change_files) {
     agent::GenerationSpec& generation = config.generation;
-    generation.id = generation_of(config, layout, seal);
+    generation.id = generation_of(config, layout);
     generation.keep = [change_files](OperationId id) {
         return change_files([id](const Layout& files) { return keep_generation(files, id); });
     };
@@ -115,21 +109,34 @@ Result<Start> choose_generation(agent::AgentConfig& config, const Layout& layout
     return start_with({}, layout, config.self, change_files);
 }
 
-}  // namespace
-
 agent::AgentConfig config_of(const Layout& layout, Ordinal self, const Setup& setup) {
     agent::AgentConfig config = agent::config_with(setup.choices);
     config.self = self;
     config.paths = paths_of(layout, self);
-    config.network = network_of(layout, self, setup);
     config.tls = setup.tls;
     return config;
 }
 
-Result<agent::AgentConfig> starting_config(const Layout& layout, Ordinal self, const Seal& seal,
+}  // namespace
+
+agent::Paths paths_of(const Layout& layout, Ordinal self) {
+    agent::Paths paths;
+    paths.volume = layout.replica(self);
+    paths.journal = layout.journal(self);
+    paths.agent_log = layout.agent_log(self);
+    paths.etcd_log = layout.etcd_log(self);
+    paths.rebuild_log = layout.log(self) / "rebuild.log";
+    paths.pki = layout.pki();
+    paths.lock = layout.agent_lock(self);
+    paths.etcd_pid = layout.etcd_pid(self);
+    paths.socket = layout.socket(self);
+    return paths;
+}
+
+Result<agent::AgentConfig> starting_config(const Layout& layout, Ordinal self,
                                            const ChangeSharedFiles& change_files) {
     agent::AgentConfig before = config_of(layout, self, QUORATE_TRY(kept_setup(layout)));
-    const Start start = QUORATE_TRY(choose_generation(before, layout, seal, change_files));
+    const Start start = QUORATE_TRY(choose_generation(before, layout, change_files));
     agent::AgentConfig config = config_of(layout, self, start.setup);
     config.generation = before.generation;
     config.etcd = start.etcd.path;
@@ -139,41 +146,6 @@ Result<agent::AgentConfig> starting_config(const Layout& layout, Ordinal self, c
     config.backup = backup_spec_of(layout, self, config.etcd);
     config.restore = restore_spec_of(layout, self);
     return config;
-}
-
-Result<std::unique_ptr<agent::Place>> MachinePlace::open(const Layout& layout, Ordinal self,
-                                                         const Warn& warn) {
-    QUORATE_TRY(check_socket_directory(layout));
-    const auto kept = QUORATE_TRY(read_setup(layout.setup()));
-    if (!kept)
-        return refused("there is no cluster; quorate up creates one and starts its agents",
-                       layout.root());
-    // The agent warns of a wrong signature when it reads the record itself.
-    const Seal seal = kept->tls ? Seal(layout.pki(), [](const auto&) {}) : Seal();
-    agent::AgentConfig config = QUORATE_TRY(starting_config(
-        layout, self, seal, [layout](const FileChange& change) { return change(layout); }));
-    config.certificates = agent::certificates_of(config.paths.pki, agent::loopback_names, self);
-    return std::make_unique<MachinePlace>(layout, std::move(config), warn);
-}
-
-MachinePlace::MachinePlace(Layout layout, agent::AgentConfig config, const Warn& warn)
-    : layout_(std::move(layout)),
-      config_(std::move(config)),
-      store_(std::make_shared<FileStore>(layout_, config_.self,
-                                         config_.tls ? Seal(config_.paths.pki, warn) : Seal())) {}
-
-agent::AgentResult MachinePlace::finish(agent::AgentResult ended) {
-    if (ended) forget_starts(layout_, config_.generation.id, config_.self);
-    return ended;
-}
-
-std::unique_ptr<StoreWatch> MachinePlace::watch(Loop& loop) const {
-    return std::make_unique<FileWatch>(loop, store_, layout_.cluster());
-}
-
-Result<StopTerms> MachinePlace::stop_terms() {
-    const std::optional<Desired> desired = QUORATE_TRY(store_->desired());
-    return StopTerms{StopTiming::now, desired};
 }
 
 }  // namespace quorate::machine

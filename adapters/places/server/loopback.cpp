@@ -1,0 +1,176 @@
+#include "adapters/places/server/loopback.hpp"
+
+#include <deque>
+
+#include "adapters/base/random.hpp"
+#include "adapters/machine/home.hpp"
+#include "adapters/places/machine/generations.hpp"
+#include "adapters/places/server/adopting.hpp"
+#include "adapters/places/server/directory.hpp"
+#include "adapters/places/server/joining.hpp"
+#include "adapters/servers/calls.hpp"
+#include "core/base/limits.hpp"
+#include "core/consensus/scaling.hpp"
+
+namespace quorate::servers {
+namespace {
+
+Result<void> write_loopback_server(const machine::Layout& filled, const machine::Setup& setup,
+                                   consensus::ServerId id, const consensus::Acceptor& acceptor) {
+    const consensus::SharedState& state = acceptor.accepted->state;
+    const auto self = server_with_id(state, id);
+    if (!self) return unavailable("was removed again at once", "the new server");
+    LocalServer server{*self, {}};
+    server.options.name = state.servers.find(self->replica)->name;
+    server.options.bind = loopback_address(self->replica);
+    server.options.etcd = setup.etcd;
+    server.options.port_base = setup.port_base;
+    server.options.is_on_loopback = true;
+    for (const auto& [replica, listed] : state.servers)
+        server.addresses[replica] = loopback_address(replica);
+    return write_server(filled, server, acceptor);
+}
+
+// Its acceptor is new, and so counts for no majority yet.
+Result<void> add_loopback_server(const machine::Layout& any, const machine::Setup& setup,
+                                 const consensus::ServerName& server,
+                                 const consensus::Proposal& listing_it) {
+    const machine::Layout layout = any.of_replica(server.replica);
+    consensus::Acceptor acceptor{{server.replica, {random_number()}}, {}, {}};
+    keep_chosen(acceptor, listing_it);
+    return fill_directory(layout, [&](const machine::Layout& filled) {
+        return write_loopback_server(filled, setup, server.id, acceptor);
+    });
+}
+
+consensus::ServersOnDisk servers_on_disk(const machine::Layout& any) {
+    consensus::ServersOnDisk found;
+    for (Ordinal replica{0}; replica.value < limits::replicas_max; ++replica.value) {
+        const machine::Layout layout = any.of_replica(replica);
+        // A server that sets its data aside moves this file last.
+        if (present(layout.server()))
+            found[replica] = read_local_server(layout).value_or(LocalServer()).self.id;
+    }
+    return found;
+}
+
+}  // namespace
+
+Result<void> found_on_loopback(const machine::Layout& any, const machine::Setup& setup,
+                               std::uint32_t replicas, const machine::FileChange& first_files) {
+    consensus::Acceptor acceptor = consensus::founding_acceptor(
+        {Ordinal{0}, {random_number()}}, Desired{replicas, PodManagement::parallel});
+    consensus::SharedState& state = acceptor.accepted->state;
+    for (std::uint32_t i = 0; i < replicas; ++i)
+        admit({std::to_string(i), consensus::ServerId{random_number()}, {}}, state);
+    const auto fill = [&](const machine::Layout& filled) -> Result<void> {
+        QUORATE_TRY(write_first_files(filled, {}, {}, setup));
+        QUORATE_TRY(first_files(filled));
+        state.files = QUORATE_TRY(collect_shared_files(filled));
+        return write_loopback_server(filled, setup, state.servers[Ordinal{0}].id, acceptor);
+    };
+    QUORATE_TRY(fill_directory(any.of_replica(Ordinal{0}), fill));
+    for (const auto& [replica, listed] : state.servers)
+        if (replica != Ordinal{0})
+            QUORATE_TRY(add_loopback_server(any, setup, *server_with_id(state, listed.id),
+                                            *acceptor.accepted));
+    return {};
+}
+
+bool needs_scaling(const machine::Layout& layout, std::uint32_t replicas) {
+    const auto accepted = accepted_proposal(layout);
+    return !accepted || next_scaling_change(accepted->state, replicas, servers_on_disk(layout), {});
+}
+
+Result<void> scale_on_loopback(const machine::Layout& layout, std::uint32_t replicas,
+                               const AskChange& ask) {
+    consensus::SharedState state = QUORATE_TRY(make_change(ask, consensus::Read{}));
+    // Each server is admitted once, and then the desired ones are set.
+    for (std::uint32_t step = 0; step <= replicas; ++step) {
+        const consensus::ServerId id{random_number()};
+        const auto change = next_scaling_change(state, replicas, servers_on_disk(layout), id);
+        if (!change) break;
+        state = QUORATE_TRY(make_change(ask, *change));
+        const auto admitted = server_with_id(state, id);
+        if (!admitted) continue;
+        const auto accepted = accepted_proposal(layout);
+        if (!accepted) return unavailable("cannot be read", layout.acceptor());
+        const machine::Setup setup = QUORATE_TRY(kept_setup(layout));
+        QUORATE_TRY(add_loopback_server(layout, setup, *admitted, *accepted));
+    }
+    return {};
+}
+
+machine::Layout newest_server(const machine::Layout& any) {
+    const std::vector<machine::Layout> all = servers_beside(any);
+    machine::Layout newest = all.empty() ? any : all.front();
+    std::optional<consensus::Rank> highest;
+    for (const machine::Layout& layout : all)
+        if (const auto accepted = accepted_proposal(layout); accepted && highest < accepted->rank) {
+            highest = accepted->rank;
+            newest = layout;
+        }
+    return newest;
+}
+
+Result<StoppedServers> StoppedServers::open(const machine::Layout& any) {
+    StoppedServers stopped;
+    for (const machine::Layout& layout : servers_beside(any)) {
+        auto lock = QUORATE_TRY(machine::take_with_pid(layout.run_lock()));
+        const auto local = read_local_server(layout);
+        auto acceptor = read_acceptor(layout).value_or(std::nullopt);
+        // A server with damaged files has no vote, and reports them when it runs.
+        if (!local || !acceptor || acceptor->name.replica != local->self.replica) continue;
+        stopped.servers_.emplace(local->self.replica,
+                                 Stopped{layout,
+                                         local->options.etcd,
+                                         std::move(lock),
+                                         {std::move(*acceptor), random_number(), Instant{}}});
+    }
+    if (stopped.servers_.empty()) return unavailable("has no server that can be read", any.home());
+    return stopped;
+}
+
+// Each acceptor is synced before its messages are delivered, so a crash is as that of all servers.
+Result<void> StoppedServers::carry_out(Ordinal first, consensus::Ready ready) {
+    std::deque<std::pair<Ordinal, consensus::Envelope>> under_way;
+    const auto take = [&](Ordinal from, consensus::Ready result) -> Result<void> {
+        const Stopped& server = servers_.at(from);
+        if (result.must_sync)
+            QUORATE_TRY(write_acceptor(server.layout, server.participant.acceptor()));
+        for (consensus::Envelope& envelope : result.messages)
+            under_way.emplace_back(from, std::move(envelope));
+        if (!result.ended.empty()) ended_ = std::move(result.ended.front());
+        return {};
+    };
+    QUORATE_TRY(take(first, std::move(ready)));
+    for (; !under_way.empty(); under_way.pop_front()) {
+        const auto& [from, envelope] = under_way.front();
+        for (auto& [to, server] : servers_)
+            if (envelope.to ? envelope.to == to : to != from)
+                QUORATE_TRY(take(to, server.participant.receive(from, envelope.message, now_)));
+    }
+    return {};
+}
+
+Result<consensus::ChangeReply> StoppedServers::ask(consensus::Change change) {
+    // A server that has not heard of the others refuses at once.
+    for (auto& [replica, server] : servers_)
+        QUORATE_TRY(carry_out(replica, server.participant.wake(now_)));
+    auto& [first, asked] = *servers_.begin();
+    ended_.reset();
+    const consensus::Request request{consensus::RequestId{1}, std::move(change), now_ + minutes(1)};
+    QUORATE_TRY(carry_out(first, asked.participant.submit(request, now_)));
+    while (!ended_) {
+        now_ = now_ + milliseconds(100);
+        for (auto& [replica, server] : servers_)
+            QUORATE_TRY(carry_out(replica, server.participant.wake(now_)));
+    }
+    const consensus::SharedState* state = asked.participant.state();
+    if (state == nullptr) return consensus::ChangeReply{ended_->outcome, std::nullopt};
+    for (const auto& [replica, server] : servers_)
+        QUORATE_TRY(copy_shared_state(*state, nullptr, server.layout, server.own_etcd));
+    return consensus::ChangeReply{ended_->outcome, *state};
+}
+
+}  // namespace quorate::servers
