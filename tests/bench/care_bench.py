@@ -21,7 +21,7 @@ import threading
 import time
 
 import proc
-from system_bench import Bare, Supervised, free_base, post, until
+from system_bench import Bare, Supervised, address, free_base, post, until, url
 
 QUOTA = 8 << 30
 # With values of 64 KiB, the default would keep a GiB of the log in the memory of each member.
@@ -29,7 +29,7 @@ SNAPSHOT_COUNT = 1000
 
 
 def urls(cluster):
-    return ",".join(f"http://127.0.0.1:{cluster.base + 10 * k}" for k in range(3))
+    return ",".join(url(cluster.base, k) for k in range(3))
 
 
 def load(options, cluster, mode, *words):
@@ -77,21 +77,22 @@ def delete_and_compact(cluster, prefix):
         return base64.b64encode(text.encode()).decode()
 
     # A large member that is being compared answers late, or lets the request expire.
-    patient, answer = http.client.HTTPConnection("127.0.0.1", cluster.base, timeout=300), None
+    first = address(cluster.base, 0)
+    patient, answer = http.client.HTTPConnection(*first, timeout=300), None
     keys = {"key": encoded(prefix), "range_end": encoded(prefix[:-1] + "0")}
 
     def delete():
         nonlocal answer
-        answer = post(cluster.base, "/v3/kv/deleterange", keys, patient)
-        return answer and post(cluster.base, "/v3/kv/put", {"key": "eA=="}, patient)
+        answer = post(first, "/v3/kv/deleterange", keys, patient)
+        return answer and post(first, "/v3/kv/put", {"key": "eA=="}, patient)
 
     until("a deletion and a compaction", lambda: delete() and post(
-        cluster.base, "/v3/kv/compaction", {"revision": answer["header"]["revision"]}, patient), period_s=1)
+        first, "/v3/kv/compaction", {"revision": answer["header"]["revision"]}, patient), period_s=1)
 
 
 def sizes(cluster, field):
     """Of each member, in MiB; infinite for one that does not answer."""
-    answers = [post(cluster.base + 10 * k, "/v3/maintenance/status", {}) for k in range(3)]
+    answers = [post(address(cluster.base, k), "/v3/maintenance/status", {}) for k in range(3)]
     return [int(answer[field]) / 2**20 if answer else float("inf") for answer in answers]
 
 
@@ -135,7 +136,7 @@ def idle(options):
         agents, etcds = [m["agent_pid"] for m in members], [m["etcd_pid"] for m in members]
         before = {pid: proc.cpu_s(pid) for pid in agents + etcds}
         for _ in range(options.seconds):
-            post(cluster.base, "/v3/kv/put", {"key": "eA==", "value": "eA=="})
+            post(address(cluster.base, 0), "/v3/kv/put", {"key": "eA==", "value": "eA=="})
             time.sleep(1)  # the measured span itself
         share = {pid: (proc.cpu_s(pid) - was) / options.seconds for pid, was in before.items()}
         return {"all": sum(share.values()), "busiest_agent": max(share[pid] for pid in agents),

@@ -65,7 +65,7 @@ class Cluster:
 
     def await_vote(self, k):
         connection = self.connect(k)
-        until(f"a vote of m{k}", lambda: post(0, "/v3/kv/range", {"key": "eA=="}, connection) is not None, 0.02)
+        until(f"a vote of m{k}", lambda: post(None, "/v3/kv/range", {"key": "eA=="}, connection) is not None, 0.02)
 
     def timed_join(self, k):
         time.sleep(HEALTH_INTERVAL_S + 1)  # so that neither side's time is that of etcd's rule
@@ -82,7 +82,7 @@ class Cluster:
             while goes_on(len(times)):
                 key = base64.b64encode(f"{name}/{thread}/{len(times)}".encode()).decode()
                 start = time.monotonic()
-                until("a put", lambda: post(0, "/v3/kv/put", {"key": key, "value": value}, connection))
+                until("a put", lambda: post(None, "/v3/kv/put", {"key": key, "value": value}, connection))
                 times.append(time.monotonic() - start)
             return times
         with ThreadPoolExecutor(threads) as pool:

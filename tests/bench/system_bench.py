@@ -14,6 +14,7 @@ take more puts than members that do not, whatever starts them. `--one-session` s
 import argparse
 import base64
 import http.client
+import itertools
 import json
 import os
 import re
@@ -33,15 +34,24 @@ import proc
 DEADLINE_S = 1800  # a member of 8 GiB must fit
 
 
+def address(base, k):
+    """The client port of member k, as under `quorate up`. Its peer port is the next one."""
+    return f"127.0.0.{k + 1}", base
+
+
+def url(base, k):
+    return "http://{}:{}".format(*address(base, k))
+
+
 def free_base(count=100):
-    """A range of unused ports."""
+    """The first of five ports that are unused on the addresses of three members."""
     for base in range(31000, 60000, count):
         sockets = []
         try:
-            for port in range(base, base + 30):
+            for port, k in itertools.product(range(base, base + 5), range(3)):
                 s = socket.socket()
-                s.bind(("127.0.0.1", port))
                 sockets.append(s)
+                s.bind(address(port, k))
             return base
         except OSError:
             continue
@@ -61,9 +71,9 @@ def until(what, check, period_s=0.005):
     raise RuntimeError(f"timed out: {what}")
 
 
-def post(port, path, body, connection=None):
+def post(member, path, body, connection=None):
     """One call of etcd's JSON gateway; None when it fails."""
-    own = connection or http.client.HTTPConnection("127.0.0.1", port, timeout=5)
+    own = connection or http.client.HTTPConnection(*member, timeout=5)
     try:
         own.request("POST", path, json.dumps(body), {"Content-Type": "application/json"})
         answer = own.getresponse()
@@ -74,20 +84,20 @@ def post(port, path, body, connection=None):
         return None
 
 
-def serves(port):
-    return post(port, "/v3/kv/range", {"key": base64.b64encode(b"x").decode()}) is not None
+def serves(member):
+    return post(member, "/v3/kv/range", {"key": base64.b64encode(b"x").decode()}) is not None
 
 
-def put_rate(ports, puts=8000, threads=8):
-    """Acknowledged puts a second, spread over the ports."""
+def put_rate(members, puts=8000, threads=8):
+    """Acknowledged puts a second, spread over the members."""
     counts = [0] * threads
 
     def work(number):
-        port = ports[number % len(ports)]
-        connection = http.client.HTTPConnection("127.0.0.1", port, timeout=10)
+        member = members[number % len(members)]
+        connection = http.client.HTTPConnection(*member, timeout=10)
         for i in range(puts // threads):
             key = base64.b64encode(f"bench/{number}/{i}".encode()).decode()
-            if post(port, "/v3/kv/put", {"key": key, "value": key}, connection):
+            if post(member, "/v3/kv/put", {"key": key, "value": key}, connection):
                 counts[number] += 1
 
     start = time.monotonic()
@@ -108,16 +118,16 @@ class Bare:
         self.processes = {}
 
     def peers(self, members=(0, 1, 2)):
-        return ",".join(f"m{k}=http://127.0.0.1:{self.base + 10 * k + 1}" for k in members)
+        return ",".join(f"m{k}={url(self.base + 1, k)}" for k in members)
 
     def start(self, k, state="new", cluster=None):
-        client, peer = self.base + 10 * k, self.base + 10 * k + 1
+        client, peer = url(self.base, k), url(self.base + 1, k)
         self.processes[k] = subprocess.Popen(
             [self.etcd, f"--name=m{k}", f"--data-dir={self.dir}/m{k}",
-             f"--listen-client-urls=http://127.0.0.1:{client}",
-             f"--advertise-client-urls=http://127.0.0.1:{client}",
-             f"--listen-peer-urls=http://127.0.0.1:{peer}",
-             f"--initial-advertise-peer-urls=http://127.0.0.1:{peer}",
+             f"--listen-client-urls={client}",
+             f"--advertise-client-urls={client}",
+             f"--listen-peer-urls={peer}",
+             f"--initial-advertise-peer-urls={peer}",
              f"--initial-cluster={cluster or self.peers()}", f"--initial-cluster-state={state}", *self.flags],
             stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, start_new_session=self.own_sessions)
 
@@ -125,12 +135,11 @@ class Bare:
         start = time.monotonic()
         for k in range(3):
             self.start(k)
-        until("bare formation", lambda: all(serves(self.base + 10 * k) for k in range(3)))
+        until("bare formation", lambda: all(serves(address(self.base, k)) for k in range(3)))
         return time.monotonic() - start
 
     def ctl(self, *arguments):
-        ports = [self.base, self.base + 20]
-        endpoints = ",".join(f"127.0.0.1:{p}" for p in ports)
+        endpoints = ",".join(url(self.base, k) for k in (0, 2))
         return subprocess.run(["etcdctl", f"--endpoints={endpoints}", *arguments],
                               env={**os.environ, "ETCDCTL_API": "3"}, capture_output=True, text=True)
 
@@ -142,10 +151,10 @@ class Bare:
         self.processes[k].wait()
         shutil.rmtree(f"{self.dir}/m{k}")
         # The dead member may have been the leader. The election belongs to detection, not to the replacement.
-        until("a leader", lambda: all(serves(self.base + 10 * n) for n in range(3) if n != k))
+        until("a leader", lambda: all(serves(address(self.base, n)) for n in range(3) if n != k))
         start = time.monotonic()
         until("member remove", lambda: self.ctl("member", "remove", member).returncode == 0)
-        peer = f"http://127.0.0.1:{self.base + 10 * k + 1}"
+        peer = url(self.base + 1, k)
         added = None
 
         def add():
@@ -157,7 +166,7 @@ class Bare:
         until("member add", add)
         self.start(k, "existing", self.peers((0, 2)) + f",m{k}={peer}")
         until("promotion", lambda: self.ctl("member", "promote", added.group(1)).returncode == 0)
-        until("promoted member serves", lambda: serves(self.base + 10 * k))
+        until("promoted member serves", lambda: serves(address(self.base, k)))
         return time.monotonic() - start
 
     def end(self):
@@ -181,7 +190,7 @@ class Supervised:
             [self.quorate, "up", "--replicas", "3", "--dir", self.dir, "--no-tls", "--etcd", self.etcd,
              "--port-base", str(self.base), *(f"--set={one}" for one in self.settings)],
             stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        until("supervised formation", lambda: all(serves(self.base + 10 * k) for k in range(3)))
+        until("supervised formation", lambda: all(serves(address(self.base, k)) for k in range(3)))
         return time.monotonic() - start
 
     def status(self):
@@ -197,23 +206,23 @@ class Supervised:
         """From the removal to the verified promotion, by the agents' logs."""
         self.steady()
         member = next(m for m in self.status()["members"] if m["ordinal"] == k)
-        shutil.rmtree(f"{self.dir}/replica-{k}/etcd")
+        shutil.rmtree(f"{self.dir}/server-{k}/replica-{k}/etcd")
         os.kill(member["etcd_pid"], signal.SIGKILL)
         old = member["member_id"]
         until("replacement", lambda: any(
             m["ordinal"] == k and m["role"] == "voter" and m["ready"] and m["member_id"] != old
             for m in self.status()["members"]), period_s=0.5)  # the time is taken from the logs
         self.steady()
-        stamps = {}
+        stamps = {"begin": [], "end": []}  # the formation may have promoted learners too
         for replica in range(3):
-            with open(f"{self.dir}/replica-{replica}/log/agent.log", encoding="utf-8") as log:
+            with open(f"{self.dir}/server-{replica}/replica-{replica}/log/agent.log", encoding="utf-8") as log:
                 for line in log:
                     when = datetime.fromisoformat(line.split(" ", 1)[0].replace("Z", "+00:00"))
                     if "(H01 " in line:
-                        stamps["begin"] = when
+                        stamps["begin"].append(when)
                     if "(H20 " in line:
-                        stamps["end"] = when
-        return (stamps["end"] - stamps["begin"]).total_seconds()
+                        stamps["end"].append(when)
+        return (max(stamps["end"]) - max(stamps["begin"])).total_seconds()
 
     def idle(self, span_s=20):
         """Resident memory of the largest agent in MiB, and the busiest agent's share of a core."""
@@ -248,7 +257,7 @@ def main():
         bare = Bare(options.etcd, free_base(), not options.one_session)
         try:
             seen["form_bare"].append(bare.form())
-            seen["put_bare"].append(put_rate([bare.base + 10 * k for k in range(3)]))
+            seen["put_bare"].append(put_rate([address(bare.base, k) for k in range(3)]))
             seen["replace_bare"].append(bare.replace())
         finally:
             bare.end()
@@ -256,7 +265,7 @@ def main():
         try:
             seen["form"].append(ours.form())
             ours.steady()  # what is measured is supervision, not the end of the formation
-            seen["put"].append(put_rate([ours.base + 10 * k for k in range(3)]))
+            seen["put"].append(put_rate([address(ours.base, k) for k in range(3)]))
             seen["replace"].append(ours.replace())
             if len(seen["put"]) == options.repeat:
                 memory, cpu = ours.idle()

@@ -75,7 +75,7 @@ class Release(unittest.TestCase):
             if time.monotonic() > deadline:
                 self.fail(quorate("status"))
             time.sleep(0.2)  # the poll period
-        agent = (self.here / "quorate-data/cluster/agent-0.pid").read_text().split()[1]
+        agent = (self.here / "quorate-data/server-0/cluster/agent-0.pid").read_text().split()[1]
         mapped = pathlib.Path(f"/proc/{agent}/maps").read_text()
         return set(map(pathlib.Path, re.findall(r" (/.*\.so[.\d]*)$", mapped, re.MULTILINE)))
 

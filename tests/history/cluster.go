@@ -31,7 +31,7 @@ type Cluster struct {
 	secondStore string // for snapshots that a command takes
 	portBase    int
 	volumeSize  string   // an option of tmpfs
-	servers     *Servers // nil: `quorate up` runs it
+	servers     *Servers // nil: `quorate up` runs the servers, on loopback
 }
 
 func newCluster(options Options, parent string) *Cluster {
@@ -46,20 +46,22 @@ func newCluster(options Options, parent string) *Cluster {
 		cluster.volumeSize = soakVolumeSize
 	}
 	if options.servers {
-		cluster.servers = &Servers{}
+		cluster.servers, cluster.portBase = &Servers{}, 2379
 	}
 	return cluster
 }
 
-// home returns the directory that holds a replica.
-func (c *Cluster) home(ordinal int) string {
-	if c.servers == nil {
-		return c.dir
-	}
-	return filepath.Join(c.dir, serverName(ordinal))
+func serverName(ordinal int) string { return fmt.Sprint("server-", ordinal) }
+
+// home returns the directory of a server, which is what its machine loses with its disk.
+func (c *Cluster) home(ordinal int) string { return filepath.Join(c.dir, serverName(ordinal)) }
+
+func (c *Cluster) isServer(ordinal int) bool {
+	_, err := os.Stat(filepath.Join(c.home(ordinal), "cluster/server.json"))
+	return err == nil
 }
 
-// firstHome returns the directory for commands and clients. A server may have lost its own.
+// firstHome returns the first one that has its files. A server may have lost them.
 func (c *Cluster) firstHome() string {
 	for ordinal := range replicasMax {
 		if c.isServer(ordinal) {
@@ -69,12 +71,12 @@ func (c *Cluster) firstHome() string {
 	return c.home(0)
 }
 
-// disk returns what a replica loses with its disk.
-func (c *Cluster) disk(ordinal int) string {
+// commandDir returns the directory that commands name, and that has client.env.
+func (c *Cluster) commandDir() string {
 	if c.servers == nil {
-		return c.volume(ordinal)
+		return c.dir
 	}
-	return c.home(ordinal)
+	return c.firstHome()
 }
 
 // run returns what the command printed and its exit code. After `limit` the command is killed.
@@ -82,7 +84,7 @@ func (c *Cluster) run(limit time.Duration, arguments ...string) (string, int) {
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
 	if needsCluster := arguments[0] != "snapshot" || arguments[1] == "create"; needsCluster {
-		arguments = slices.Concat(arguments, []string{"--dir", c.firstHome()})
+		arguments = slices.Concat(arguments, []string{"--dir", c.commandDir()})
 	}
 	command := exec.CommandContext(ctx, c.program, arguments...)
 	command.WaitDelay = time.Second
@@ -90,14 +92,15 @@ func (c *Cluster) run(limit time.Duration, arguments ...string) (string, int) {
 	return strings.TrimSpace(string(output)), command.ProcessState.ExitCode()
 }
 
-func (c *Cluster) clientPort(ordinal int) int { return c.portBase + 10*ordinal }
-func (c *Cluster) peerPort(ordinal int) int   { return c.clientPort(ordinal) + 1 }
+func (c *Cluster) address(ordinal int) string {
+	if c.servers == nil {
+		return fmt.Sprint("127.0.0.", ordinal+1)
+	}
+	return machineAddress(ordinal)
+}
 
 func (c *Cluster) url(ordinal int) string {
-	if c.servers != nil {
-		return "https://" + serverAddress(ordinal) + ":2379"
-	}
-	return fmt.Sprint("https://127.0.0.1:", c.clientPort(ordinal))
+	return fmt.Sprintf("https://%s:%d", c.address(ordinal), c.portBase)
 }
 
 func (c *Cluster) volume(ordinal int) string {
@@ -108,7 +111,7 @@ var endpoint = regexp.MustCompile(`https://[0-9.:]+`)
 
 // endpoints returns those that client.env names now.
 func (c *Cluster) endpoints() []string {
-	text, _ := os.ReadFile(filepath.Join(c.firstHome(), "client.env"))
+	text, _ := os.ReadFile(filepath.Join(c.commandDir(), "client.env"))
 	return endpoint.FindAllString(string(text), -1)
 }
 
@@ -123,8 +126,23 @@ func (c *Cluster) saveLogs(to string) {
 }
 
 // pid returns the process of a replica's "agent" or "etcd", or 0 if it does not run.
-func (c *Cluster) pid(program string, ordinal int) (pid int) {
-	text, _ := os.ReadFile(fmt.Sprintf("%s/cluster/%s-%d.pid", c.home(ordinal), program, ordinal))
+func (c *Cluster) pid(program string, ordinal int) int {
+	return c.pidInFile(fmt.Sprintf("%s-%d.pid", program, ordinal), ordinal)
+}
+
+// serverPid returns 0 for a server that does not run.
+func (c *Cluster) serverPid(ordinal int) int {
+	if c.servers == nil {
+		return c.pidInFile("server.pid", ordinal)
+	}
+	if pid, runs := c.servers.processes.Load(ordinal); runs {
+		return pid.(int)
+	}
+	return 0
+}
+
+func (c *Cluster) pidInFile(name string, ordinal int) (pid int) {
+	text, _ := os.ReadFile(filepath.Join(c.home(ordinal), "cluster", name))
 	if _, err := fmt.Sscanf(string(text), "pid %d", &pid); err != nil || !c.owns(pid) {
 		return 0
 	}

@@ -110,7 +110,7 @@ func (r *Round) compact() {
 }
 
 func (r *Round) damage(action string, ordinal int, random *rand.Rand) {
-	volume, disk := r.cluster.volume(ordinal), r.cluster.disk(ordinal)
+	volume, disk := r.cluster.volume(ordinal), r.cluster.home(ordinal)
 	switch action {
 	case "wipe-etcd":
 		_ = os.RemoveAll(filepath.Join(volume, "etcd"))
@@ -160,7 +160,7 @@ func (r *Round) copyVolumes() {
 			r.cluster.pid("etcd", ordinal)}
 		target := must(os.MkdirTemp(r.dir, "copy-"))
 		signal(syscall.SIGSTOP, pids...)
-		if copyDirectory(r.cluster.disk(ordinal), target) == nil {
+		if copyDirectory(r.cluster.home(ordinal), target) == nil {
 			r.copies.Store(ordinal, target)
 		}
 		signal(syscall.SIGCONT, pids...)

@@ -38,7 +38,7 @@ func parseOptions() Options {
 	flag.IntVar(&o.rounds, "rounds", 1, "rounds, each on a new cluster")
 	flag.IntVar(&o.steps, "steps", 6, "random steps of a round")
 	flag.StringVar(&o.plan, "plan", "", "steps, with commas, instead of random ones")
-	flag.IntVar(&o.portBase, "port-base", 9500, "the first port of the cluster")
+	flag.IntVar(&o.portBase, "port-base", 9500, "the first port of `quorate up`")
 	settings := flag.String("set", "snapshot_count=500 hash_check_period=15s stability_window=1s",
 		"settings of the cluster, with spaces")
 	flag.DurationVar(&o.settleTime, "settle", 5*time.Minute, "time limit for becoming steady")
@@ -72,7 +72,7 @@ func main() {
 		os.Exit(1)
 	}
 	if options.soak > 0 && (options.servers || !options.isolated) {
-		fmt.Println("skipped: a soak needs root, ip and iptables, and does not run on servers")
+		fmt.Println("skipped: a soak needs root, ip and iptables, and does not run with -servers")
 		os.Exit(77)
 	}
 	if options.servers && !options.isolated {

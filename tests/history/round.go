@@ -98,7 +98,8 @@ func (r *Round) start() bool {
 	if !r.mustSucceed(up...) {
 		return false
 	}
-	r.client = r.cluster.connect(r.cluster.endpoints()...)
+	// client.env names a server only once it votes.
+	r.client = r.cluster.connect(r.cluster.url(0), r.cluster.url(1), r.cluster.url(2))
 	// A fault in the first step could delay the first snapshot until much has been written.
 	hasBackup := eventually(commandTime, func() bool {
 		_, code := r.cluster.run(commandTime, "snapshot", "get", r.cluster.store,
@@ -164,7 +165,7 @@ func (r *Round) playSteps(steps []Step, random *rand.Rand) (periods []Period, st
 		steady = r.playStep(step, rand.New(rand.NewSource(random.Int63())))
 		period.to = r.history.now()
 		// A server whose disk has the former CA needs a person (docs/servers/failures.md).
-		if r.options.servers && step.has("rotate-ca") {
+		if step.has("rotate-ca") {
 			r.copies.Clear()
 		}
 		period.faultsFollow = i+1 < len(steps) && !steps[i+1].mustGoUnnoticed(r.size) ||

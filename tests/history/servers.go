@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"sync"
 	"time"
@@ -27,8 +26,7 @@ type Servers struct {
 	ended     bool         // guarded by power
 }
 
-func serverName(ordinal int) string    { return fmt.Sprint("server-", ordinal) }
-func serverAddress(ordinal int) string { return fmt.Sprint("10.77.0.", ordinal+1) }
+func machineAddress(ordinal int) string { return fmt.Sprint("10.77.0.", ordinal+1) }
 
 func shell(script string) {
 	if output, err := exec.Command("sh", "-ec", script).CombinedOutput(); err != nil {
@@ -47,29 +45,14 @@ func makeMachines() {
 			ip link add %[1]s up master %[2]s type veth peer name eth0 netns %[1]s
 			ip -n %[1]s address add %[3]s/24 dev eth0
 			ip -n %[1]s link set eth0 up; ip -n %[1]s link set lo up`,
-			serverName(ordinal), bridge, serverAddress(ordinal)))
+			serverName(ordinal), bridge, machineAddress(ordinal)))
 	}
-}
-
-// serverPid returns 0 under `quorate up`, and for a server that does not run.
-func (c *Cluster) serverPid(ordinal int) int {
-	if c.servers != nil {
-		if pid, runs := c.servers.processes.Load(ordinal); runs {
-			return pid.(int)
-		}
-	}
-	return 0
 }
 
 // keepsServer says whether a server runs, or is about to be started again.
 func (c *Cluster) keepsServer(ordinal int) bool {
 	_, isKept := c.servers.processes.Load(ordinal)
 	return isKept
-}
-
-func (c *Cluster) isServer(ordinal int) bool {
-	_, err := os.Stat(filepath.Join(c.home(ordinal), "cluster/server.json"))
-	return err == nil
 }
 
 // startServer keeps the server running until it has left its cluster. `first` are arguments only
@@ -140,7 +123,7 @@ func (c *Cluster) scaleServers(limit time.Duration, size int, etcd string) (stri
 	}
 	for ordinal := 1; ordinal < size; ordinal++ {
 		if !c.keepsServer(ordinal) {
-			c.startServer(ordinal, "--server", "https://"+serverAddress(0)+":2382",
+			c.startServer(ordinal, "--server", "https://"+machineAddress(0)+":2382",
 				"--token", serverToken, "--etcd", etcd, "--start-over")
 		}
 		// Each gets the lowest free replica.

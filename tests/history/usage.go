@@ -28,7 +28,9 @@ type Resource struct {
 
 // The backup's store is not among them: it keeps all changes of the last day.
 var resources = []Resource{
-	{name: "supervisor MiB", slack: 1}, {name: "supervisor files", slack: 2},
+	{name: "up MiB", slack: 1}, {name: "up files", slack: 2},
+	{name: "server MiB", slack: 2}, {name: "server files", slack: 2},
+	{name: "server threads", slack: 2},
 	{name: "agent MiB", slack: 2}, {name: "agent files", slack: 2}, {name: "agent threads", slack: 2},
 	{name: "backup MiB", slack: 2}, {name: "backup files", slack: 2},
 	// RocksDB allocates up to 8 MiB ahead, beyond journal_bytes_max. The lengths of its files are
@@ -58,11 +60,12 @@ var anonymousMemory = regexp.MustCompile(`RssAnon:\s+(\d+) kB`)
 
 func (c *Cluster) usage() Usage {
 	usage := Usage{}
-	kinds := map[string]string{"up": "supervisor", "run": "agent", "backup": "backup"}
+	kinds := map[string]string{"up": "up", "server": "server", "run": "agent", "backup": "backup"}
 	for _, entry := range must(os.ReadDir("/proc")) {
 		pid, err := strconv.Atoi(entry.Name())
 		arguments := strings.Split(string(argumentsOf(pid)), "\x00")
-		if err != nil || !c.owns(pid) || len(arguments) < 2 || kinds[arguments[1]] == "" {
+		if err != nil || !c.owns(pid) || len(arguments) < 3 || kinds[arguments[1]] == "" ||
+			arguments[2] == "tune" {
 			continue
 		}
 		// A process that has just ended has none of these, and counts as nothing.
@@ -90,10 +93,10 @@ func (c *Cluster) usage() Usage {
 		usage.note("etcd.log MiB", of("log/etcd*"))
 		usage.note("agent.log MiB", of("log/agent*.log"))
 		usage.note("other logs MiB",
-			of("log")-of("log/etcd*")-of("log/agent*.log")+mebibytes(c.dir, "up.log*"))
+			of("log")-of("log/etcd*")-of("log/agent*.log")+mebibytes(c.dir, "*.log*"))
+		usage.note("spool MiB", mebibytes(c.home(ordinal), "spool"))
+		usage.note("cluster folder MiB", mebibytes(c.home(ordinal), "cluster"))
 	}
-	usage.note("spool MiB", mebibytes(c.dir, "spool"))
-	usage.note("cluster folder MiB", mebibytes(c.dir, "cluster"))
 	return usage
 }
 

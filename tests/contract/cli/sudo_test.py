@@ -19,11 +19,13 @@ import struct
 import subprocess
 import sys
 import unittest
+import unittest.mock
 
 ROOT, BUILT = (pathlib.Path(word).resolve() for word in sys.argv[1:3])
 SOURCE = "".join(file.read_text() for file in (ROOT / "tools/quorate").rglob("*.cpp"))
 QUORATE = "/srv/bin/quorate"
 DIR = pathlib.Path("/srv/data")
+UP = pathlib.Path("/srv/up")  # a directory of `quorate up`
 CONFIG = pathlib.Path("/etc/quorate")
 HOME = pathlib.Path("/srv/home")  # of the caller of sudo; the service cannot enter it
 NOTES = pathlib.Path("/srv/notes")  # what planted programs have seen
@@ -52,7 +54,7 @@ SOON = ["--timeout", "1ms"]
 UNIT = ["--unit", "etcd"]
 MORE_WORDS = {"adopt plan": UNIT, "adopt apply": UNIT, "adopt add": [*UNIT, "--cluster-init"],
               "adopt undo": [*UNIT, *SOON], "server": ["--hosts-file", "/none/hosts"], "server install": SOON,
-              "server remove": ["b"], "set": ["quota=4GiB"], "run": ["--ordinal", "0"], "wait": SOON}
+              "server remove": ["b"], "set": ["quota=4GiB"], "wait": SOON}
 VALUES = {"PATH": f"{DIR}/replica-0/journal", "FILE": f"{DIR}/cluster/setup.json", "STORE": "file:///srv/store",
           "RULES": "last=1", "SHELL": "bash", "SOURCE": "sqlite:/srv/none.db"}
 
@@ -121,6 +123,10 @@ def start_service(*options):
 
 def put_in_place(copy):
     run("sh", "-ec", f"rm -rf {DIR} {CONFIG}; cp -a /srv/data.{copy} {DIR}; cp -a /srv/config.{copy} {CONFIG}")
+
+
+def files_in(folder):
+    return [file for file in pathlib.Path(folder).rglob("*") if file.is_file() and not file.is_symlink()]
 
 
 def setUpModule():
@@ -218,12 +224,12 @@ class EveryVerb(unittest.TestCase):
         NOTES.chmod(0o666)
         run("sh", "-ec", "rm -rf /srv/*.case; cp -a /srv/data.real /srv/data.case;"
             "cp -a /srv/config.real /srv/config.case; find /srv/data.case -name '*.wal' -delete -o -name '*.tmp' -delete")
-        self.files = [file for top in ("data", "config") for file in pathlib.Path(f"/srv/{top}.case").rglob("*")
-                      if file.is_file() and not file.is_symlink()]
+        self.files = files_in("/srv/data.case") + files_in("/srv/config.case")
 
     def each_command(self):
         for words in self.commands:
             put_in_place("case")
+            run("sh", "-ec", f"rm -rf {UP}; [ ! -e {UP}.case ] || cp -a {UP}.case {UP}")
             # An agent never ends by itself.
             attempt(*(("timeout", "--signal=KILL", "1") if words[0] == "run" else ()), QUORATE, *words)
             yield words
@@ -233,16 +239,29 @@ class EveryVerb(unittest.TestCase):
         path.write_text(json.dumps(text))
         os.chown(path, self.user.pw_uid, self.user.pw_gid)
 
-    def test_no_link_in_the_place_of_a_file_is_followed_as_root(self):
-        closed = pathlib.Path("/srv/closed")
+    def assert_no_link_is_followed(self, files):
+        closed = pathlib.Path("/srv/closed.case")
         closed.mkdir(mode=0o700)
-        for number, file in enumerate(self.files):
+        for number, file in enumerate(files):
             file.rename(closed / f"{number}-{file.name}")
             file.symlink_to(closed / f"{number}-{file.name}")
             os.lchown(file, self.user.pw_uid, self.user.pw_gid)
         watch = Watch([closed])
         self.addCleanup(watch.events.close)
         self.assertEqual({" ".join(words): paths for words in self.each_command() if (paths := watch.touched())}, {})
+
+    def test_no_link_in_the_place_of_a_file_is_followed_as_root(self):
+        self.assert_no_link_is_followed(self.files)
+
+    def test_nor_is_one_in_a_directory_of_up(self):
+        self.enterContext(unittest.mock.patch.dict(VARIABLES, QUORATE_DIR=str(UP)))
+        self.addCleanup(shutil.rmtree, UP)
+        run("install", "--directory", "--owner", "quorate", UP)
+        run(QUORATE, "up", "--detach", "--replicas", "1", "--dir", UP)
+        run(QUORATE, "wait")
+        run(QUORATE, "down")
+        run("sh", "-ec", f"cp -a {UP} {UP}.case; find {UP}.case -name '*.wal' -delete -o -name '*.tmp' -delete")
+        self.assert_no_link_is_followed(self.files + files_in(f"{UP}.case"))
 
     def assert_planted_program_has_only_its_user(self, by_command):
         own = " ".join([str(self.user.pw_uid)] * 4 + [str(self.user.pw_gid)] * 5 + ["0" * 16])
@@ -302,11 +321,12 @@ class EveryVerb(unittest.TestCase):
 
 class DirectoryOfUp(unittest.TestCase):
     def test_root_starts_it_as_its_owner(self):
-        there = ("--dir", "/srv/up")
-        run("install", "--directory", "--owner", "4712", "/srv/up")
+        there = ("--dir", UP)
+        self.addCleanup(shutil.rmtree, UP)
+        run("install", "--directory", "--owner", "4712", UP)
         run(QUORATE, "up", "--detach", "--replicas", "0", *there)
         run(QUORATE, "down", *there)
-        self.assertEqual(run("find", "/srv/up", "-not", "-uid", "4712"), "")
+        self.assertEqual(run("find", UP, "-not", "-uid", "4712"), "")
 
 
 def main():
