@@ -1,11 +1,11 @@
 #include "adapters/migration/state.hpp"
 
 #include "adapters/base/files.hpp"
+#include "adapters/json/codec.hpp"
 #include "adapters/json/text.hpp"
 #include "adapters/machine/file_lock.hpp"
-#include "adapters/status/json_codec.hpp"
 
-namespace quorate::agent {
+namespace quorate {
 
 template <>
 struct JsonCodec<RuleId> {
@@ -87,7 +87,7 @@ struct JsonFields<migration::MigrationClaim> {
     }
 };
 
-}  // namespace quorate::agent
+}  // namespace quorate
 
 namespace quorate::migration {
 namespace {
@@ -101,8 +101,8 @@ Result<std::optional<T>> read_migration_file(const std::filesystem::path& file,
     const auto text = QUORATE_TRY(read_file(file, size_max));
     if (!text) return std::optional<T>();
     const nlohmann::json json = json_in(*text);
-    T value = agent::decoded<T>(json);
-    if (json.contains(needed) && json.at(needed) == agent::encoded(value).at(needed))
+    T value = decoded<T>(json);
+    if (json.contains(needed) && json.at(needed) == encoded(value).at(needed))
         return std::optional(std::move(value));
     return refused(
         "is damaged; delete it, and if the old store refuses writes, run: quorate migrate abort "
@@ -121,7 +121,7 @@ Result<std::optional<MigrationState>> MigrationFiles::read_state() const {
 }
 
 Result<void> MigrationFiles::write_state(const MigrationState& now) const {
-    return replace_file(state(), json_line(agent::encoded(now)) + "\n");
+    return replace_file(state(), json_line(encoded(now)) + "\n");
 }
 
 Result<std::optional<MigrationRequest>> MigrationFiles::read_request() const {
@@ -130,7 +130,7 @@ Result<std::optional<MigrationRequest>> MigrationFiles::read_request() const {
 
 Result<void> MigrationFiles::submit(const MigrationRequest& asked) const {
     const auto lock = QUORATE_TRY(lock_request(*this));
-    return replace_file(request(), json_line(agent::encoded(asked)) + "\n");
+    return replace_file(request(), json_line(encoded(asked)) + "\n");
 }
 
 Result<void> MigrationFiles::retire(OperationId id) const {
@@ -146,7 +146,7 @@ Result<std::optional<MigrationClaim>> MigrationFiles::read_claim() const {
 
 Result<void> MigrationFiles::write_claim(const std::optional<MigrationClaim>& now) const {
     if (!now) return remove_tree(claim());
-    return replace_file(claim(), json_line(agent::encoded(*now)) + "\n");
+    return replace_file(claim(), json_line(encoded(*now)) + "\n");
 }
 
 bool may_be_closed(const MigrationState& state) {

@@ -34,14 +34,14 @@ Result<Question> question_in(const nlohmann::json& request) {
     } else {
         using Asked = std::variant_alternative_t<index, Question>;
         if (name != Asked::name) return question_in<index + 1>(request);
-        return Question(agent::decoded<Asked>(field(request, "/arguments")));
+        return Question(decoded<Asked>(field(request, "/arguments")));
     }
 }
 
 template <class Answer>
 std::string reply_with(const Result<Answer>& answer) {
     if (!answer) return questions::reply_with(answer.error());
-    return "{\"answer\":" + json_line(agent::encoded(*answer)) + "}";
+    return "{\"answer\":" + json_line(encoded(*answer)) + "}";
 }
 
 tl::unexpected<Failure> not_asked_before(const char* question) {

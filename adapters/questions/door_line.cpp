@@ -3,10 +3,10 @@
 #include "adapters/base/random.hpp"
 #include "adapters/base/units.hpp"
 #include "adapters/clock/clock.hpp"
+#include "adapters/json/codec.hpp"
 #include "adapters/json/reader.hpp"
 #include "adapters/json/text.hpp"
 #include "adapters/questions/program_line.hpp"
-#include "adapters/status/json_codec.hpp"
 
 namespace quorate::questions {
 namespace {
@@ -26,7 +26,7 @@ struct Posted {
 }  // namespace quorate::questions
 
 template <>
-struct quorate::agent::JsonFields<quorate::questions::Posted> {
+struct quorate::JsonFields<quorate::questions::Posted> {
     static void of(auto& field, auto& x) {
         field("line", x.line);
         field("number", x.number);
@@ -41,11 +41,11 @@ DoorLine::DoorLine(Post post) : post_(std::move(post)), id_(random_number()) {}
 // Otherwise the door closes the line after OpenLines::silence_max.
 DoorLine::~DoorLine() {
     if (!door_answers_) return;
-    static_cast<void>(post_(json_line(agent::encoded(Posted{id_})), closing_deadline).has_value());
+    static_cast<void>(post_(json_line(encoded(Posted{id_})), closing_deadline).has_value());
 }
 
 Result<std::string> DoorLine::call(const std::string& request, Span work) {
-    const std::string body = json_line(agent::encoded(Posted{id_, ++requests_, request}));
+    const std::string body = json_line(encoded(Posted{id_, ++requests_, request}));
     const Span deadline = reply_patience + work;
     for (const Instant end = clock::since_boot() + deadline; clock::since_boot() < end;) {
         Result<std::string> reply = post_(body, post_deadline);
@@ -79,7 +79,7 @@ Result<std::shared_ptr<OpenLines::Open>> OpenLines::find_or_open(std::uint64_t i
 }
 
 std::string OpenLines::respond(const std::string& body) {
-    const auto posted = agent::decoded<Posted>(parse_json(body));
+    const auto posted = decoded<Posted>(parse_json(body));
     if (posted.number == 0) {
         close_where([&](std::uint64_t id, const Open&) { return id == posted.line; });
         return "";

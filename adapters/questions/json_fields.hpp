@@ -6,7 +6,7 @@
 #include "adapters/questions/questions.hpp"
 #include "adapters/status/kept_folder_json.hpp"
 
-namespace quorate::agent {
+namespace quorate {
 
 template <>
 struct JsonCodec<questions::Binary> {
@@ -130,7 +130,7 @@ struct JsonFields<DataOrigin> {
 };
 
 template <>
-struct JsonFields<FoundSource> {
+struct JsonFields<agent::FoundSource> {
     static void of(auto& field, auto& x) {
         field("name", x.source.name);
         field("revision", x.source.revision);
@@ -144,7 +144,7 @@ struct JsonFields<FoundSource> {
 };
 
 template <>
-struct JsonFields<FoundLog> {
+struct JsonFields<agent::FoundLog> {
     static void of(auto& field, auto& x) {
         field("origin", x.origin);
         field("last", x.last);
@@ -153,7 +153,7 @@ struct JsonFields<FoundLog> {
 };
 
 template <>
-struct JsonFields<VolumeSurvey> {
+struct JsonFields<agent::VolumeSurvey> {
     static void of(auto& field, auto& x) {
         field("sources", x.sources);
         field("logs", x.logs);
@@ -208,4 +208,4 @@ struct JsonFields<questions::CertificateFolder> {
     }
 };
 
-}  // namespace quorate::agent
+}  // namespace quorate

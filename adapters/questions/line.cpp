@@ -15,8 +15,8 @@ Failure failure_in(const Json& reply) {
     Failure failure{FailureKind::unknown,
                     text_field(reply, "/failure/what", "its reply cannot be read"),
                     text_field(reply, "/failure/where")};
-    agent::JsonCodec<FailureKind>::read(field(reply, "/failure/kind"), failure.kind);
-    agent::JsonCodec<FailureCause>::read(field(reply, "/failure/cause"), failure.cause);
+    JsonCodec<FailureKind>::read(field(reply, "/failure/kind"), failure.kind);
+    JsonCodec<FailureCause>::read(field(reply, "/failure/cause"), failure.cause);
     return failure;
 }
 
@@ -39,10 +39,10 @@ Result<Json> exchange(Line& line, const char* name, Json arguments, Span work, c
 template <class Asked>
 Result<typename Asked::Answer> ask(Line& line, const Asked& question) {
     using Answer = typename Asked::Answer;
-    const auto answer = exchange(line, Asked::name, agent::encoded(question), Asked::work,
-                                 agent::encoded(Answer{}));
+    const auto answer =
+        exchange(line, Asked::name, encoded(question), Asked::work, encoded(Answer{}));
     if (!answer) return tl::unexpected(answer.error());
-    return agent::decoded<Answer>(*answer);
+    return decoded<Answer>(*answer);
 }
 
 template Result<EtcdLog::Answer> ask(Line&, const EtcdLog&);
@@ -59,8 +59,8 @@ template Result<RenewCertificates::Answer> ask(Line&, const RenewCertificates&);
 
 std::string reply_with(const Failure& failure) {
     return json_line({{"failure",
-                       {{"kind", agent::encoded(failure.kind)},
-                        {"cause", agent::encoded(failure.cause)},
+                       {{"kind", encoded(failure.kind)},
+                        {"cause", encoded(failure.cause)},
                         {"what", failure.what},
                         {"where", failure.where}}}});
 }

@@ -1,10 +1,10 @@
 #include "adapters/status/backup_report.hpp"
 
 #include "adapters/base/files.hpp"
+#include "adapters/json/codec.hpp"
 #include "adapters/json/field.hpp"
 #include "adapters/json/reader.hpp"
 #include "adapters/metrics/backup.hpp"
-#include "adapters/status/json_codec.hpp"
 
 namespace quorate::agent {
 namespace {

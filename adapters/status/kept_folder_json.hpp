@@ -1,13 +1,13 @@
 // The JSON of set-aside data, in the status of an agent and in the answer of a volume.
 #pragma once
 
+#include "adapters/json/codec.hpp"
 #include "adapters/status/agent_status.hpp"
-#include "adapters/status/json_codec.hpp"
 
-namespace quorate::agent {
+namespace quorate {
 
 template <>
-struct JsonFields<KeptFolder> {
+struct JsonFields<agent::KeptFolder> {
     static void of(auto& field, auto& x) {
         field("folder", x.folder);
         field("why", x.why);
@@ -17,4 +17,4 @@ struct JsonFields<KeptFolder> {
     }
 };
 
-}  // namespace quorate::agent
+}  // namespace quorate

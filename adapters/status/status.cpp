@@ -4,9 +4,9 @@
 
 #include <algorithm>
 
+#include "adapters/base/word_for.hpp"
 #include "adapters/status/findings.hpp"
 #include "adapters/status/unresolved.hpp"
-#include "adapters/status/word_for.hpp"
 #include "core/explain.hpp"
 #include "core/facts/evidence.hpp"
 #include "core/facts/strength.hpp"

@@ -1,12 +1,12 @@
 #include "adapters/status/status_json.hpp"
 
+#include "adapters/json/codec.hpp"
 #include "adapters/json/field.hpp"
 #include "adapters/json/reader.hpp"
-#include "adapters/status/json_codec.hpp"
 #include "adapters/status/kept_folder_json.hpp"
 #include "core/base/limits.hpp"
 
-namespace quorate::agent {
+namespace quorate {
 
 template <>
 struct JsonFields<Restore> {
@@ -48,7 +48,7 @@ struct JsonFields<Operation> {
 };
 
 template <>
-struct JsonFields<OperationReport> {
+struct JsonFields<agent::OperationReport> {
     static void of(auto& field, auto& x) {
         JsonFields<Operation>::of(field, x.operation);
         field("step", x.step);
@@ -111,7 +111,7 @@ struct JsonFields<Diagnosis> {
 };
 
 template <>
-struct JsonFields<EvidenceReport> {
+struct JsonFields<agent::EvidenceReport> {
     static void of(auto& field, auto& x) {
         field("strength", x.strength);
         field("age_ms", x.age_ms);
@@ -119,7 +119,7 @@ struct JsonFields<EvidenceReport> {
 };
 
 template <>
-struct JsonFields<AllEvidence> {
+struct JsonFields<agent::AllEvidence> {
     static void of(auto& field, auto& x) {
         field("members", x.members);
         field("content", x.content);
@@ -129,7 +129,7 @@ struct JsonFields<AllEvidence> {
 };
 
 template <>
-struct JsonFields<DeletedFolder> {
+struct JsonFields<agent::DeletedFolder> {
     static void of(auto& field, auto& x) {
         field("folder", x.folder);
         field("because", x.because);
@@ -137,7 +137,7 @@ struct JsonFields<DeletedFolder> {
 };
 
 template <>
-struct JsonFields<SetAsideReport> {
+struct JsonFields<agent::SetAsideReport> {
     static void of(auto& field, auto& x) {
         field("kept", x.kept);
         field("deleted", x.deleted);
@@ -145,7 +145,7 @@ struct JsonFields<SetAsideReport> {
 };
 
 template <>
-struct JsonFields<ControlPlaneReport> {
+struct JsonFields<agent::ControlPlaneReport> {
     static void of(auto& field, auto& x) {
         field("running", x.running);
         field("pid", x.pid);
@@ -164,7 +164,7 @@ struct JsonFields<SpaceForecast> {
 };
 
 template <>
-struct JsonFields<AgentReport> {
+struct JsonFields<agent::AgentReport> {
     static void of(auto& field, auto& x) {
         field("agent_pid", x.pid);
         field("etcd_pid", x.etcd_pid);
@@ -190,7 +190,7 @@ struct JsonFields<AgentReport> {
 };
 
 template <>
-struct JsonFields<MemberReport> {
+struct JsonFields<agent::MemberReport> {
     static void of(auto& field, auto& x) {
         field("ordinal", x.ordinal);
         field("name", x.name);
@@ -215,9 +215,9 @@ struct JsonFields<MemberReport> {
 
 // What the member's own agent reports stands beside the other fields.
 template <>
-struct JsonCodec<MemberReport> {
-    static nlohmann::json write(const MemberReport& member) {
-        nlohmann::json json = ObjectCodec<MemberReport>::write(member);
+struct JsonCodec<agent::MemberReport> {
+    static nlohmann::json write(const agent::MemberReport& member) {
+        nlohmann::json json = ObjectCodec<agent::MemberReport>::write(member);
         if (!member.agent) {
             json["agent_pid"] = json["etcd_pid"] = nullptr;
             json["serves_without_agent"] = member.serves_without_agent;
@@ -228,14 +228,14 @@ struct JsonCodec<MemberReport> {
             json["control_plane"]["pid"] = nullptr;
         return json;
     }
-    static void read(const nlohmann::json& json, MemberReport& member) {
-        ObjectCodec<MemberReport>::read(json, member);
-        if (field(json, "/agent_pid").is_number()) member.agent = decoded<AgentReport>(json);
+    static void read(const nlohmann::json& json, agent::MemberReport& member) {
+        ObjectCodec<agent::MemberReport>::read(json, member);
+        if (field(json, "/agent_pid").is_number()) member.agent = decoded<agent::AgentReport>(json);
     }
 };
 
 template <>
-struct JsonFields<OtherMember> {
+struct JsonFields<agent::OtherMember> {
     static void of(auto& field, auto& x) {
         field("member_id", x.member_id);
         field("name", x.name);
@@ -245,7 +245,7 @@ struct JsonFields<OtherMember> {
 };
 
 template <>
-struct JsonFields<ParkedReport> {
+struct JsonFields<agent::ParkedReport> {
     static void of(auto& field, auto& x) {
         field("cause", x.cause);
         field("by_migration", x.by_migration);
@@ -256,7 +256,7 @@ struct JsonFields<ParkedReport> {
 };
 
 template <>
-struct JsonFields<LastDecision> {
+struct JsonFields<agent::LastDecision> {
     static void of(auto& field, auto& x) {
         field("replica", x.replica);
         field("event", x.event);
@@ -267,7 +267,7 @@ struct JsonFields<LastDecision> {
 };
 
 template <>
-struct JsonFields<ClusterView> {
+struct JsonFields<agent::ClusterView> {
     static void of(auto& field, auto& x) {
         field("event", x.event);
         field("lineage", x.lineage);
@@ -292,24 +292,24 @@ struct JsonFields<ClusterView> {
 };
 
 template <>
-struct JsonCodec<AgentStatus> {
-    static nlohmann::json write(const AgentStatus& status) {
+struct JsonCodec<agent::AgentStatus> {
+    static nlohmann::json write(const agent::AgentStatus& status) {
         nlohmann::json self = encoded(status.self);
-        self["backup"] = backup_json(status.backup);
+        self["backup"] = agent::backup_json(status.backup);
         if (status.backup.problem) self["backup"]["problem"] = encoded(*status.backup.problem);
         return {{"self", std::move(self)}, {"view", encoded(status.view)}};
     }
-    static void read(const nlohmann::json& json, AgentStatus& status) {
-        status.self = decoded<MemberReport>(field(json, "/self"));
-        status.view = decoded<ClusterView>(field(json, "/view"));
-        status.backup = backup_in(field(json, "/self/backup"));
+    static void read(const nlohmann::json& json, agent::AgentStatus& status) {
+        status.self = decoded<agent::MemberReport>(field(json, "/self"));
+        status.view = decoded<agent::ClusterView>(field(json, "/view"));
+        status.backup = agent::backup_in(field(json, "/self/backup"));
         status.backup.problem =
             decoded<std::optional<Finding>>(field(json, "/self/backup/problem"));
     }
 };
 
 template <>
-struct JsonFields<ClusterStatus> {
+struct JsonFields<agent::ClusterStatus> {
     static void of(auto& field, auto& x) {
         field("lineage", x.lineage);
         field("epoch", x.epoch);
@@ -338,7 +338,7 @@ struct JsonFields<Survivor> {
 };
 
 template <>
-struct JsonFields<UnusableVolume> {
+struct JsonFields<agent::UnusableVolume> {
     static void of(auto& field, auto& x) {
         field("ordinal", x.ordinal);
         field("why", x.why);
@@ -346,7 +346,7 @@ struct JsonFields<UnusableVolume> {
 };
 
 template <>
-struct JsonFields<SetAsideOfReplica> {
+struct JsonFields<agent::SetAsideOfReplica> {
     static void of(auto& field, auto& x) {
         field("name", x.name);
         field("set_aside", x.set_aside);
@@ -354,7 +354,7 @@ struct JsonFields<SetAsideOfReplica> {
 };
 
 template <>
-struct JsonFields<RecoveryOffer> {
+struct JsonFields<agent::RecoveryOffer> {
     static void of(auto& field, auto& x) {
         field("survivors", x.plan.survivors);
         field("silent", x.plan.silent);
@@ -369,6 +369,9 @@ struct JsonFields<RecoveryOffer> {
     }
 };
 
+}  // namespace quorate
+
+namespace quorate::agent {
 namespace {
 
 // Each byte of a title may take six in JSON.

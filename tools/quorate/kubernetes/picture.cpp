@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <map>
 
+#include "adapters/base/word_for.hpp"
 #include "adapters/json/field.hpp"
 #include "adapters/status/status_json.hpp"
-#include "adapters/status/word_for.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/print/status_text.hpp"
 

@@ -3,16 +3,16 @@
 #include <iostream>
 
 #include "adapters/base/utc_stamp.hpp"
+#include "adapters/json/codec.hpp"
 #include "adapters/migration/client_switch.hpp"
 #include "adapters/questions/records.hpp"
-#include "adapters/status/json_codec.hpp"
 #include "core/explain.hpp"
 #include "core/rules/shared_migration.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/user/path_owners.hpp"
 
-namespace quorate::agent {
+namespace quorate {
 
 template <>
 struct JsonFields<cli::MigrationReport> {
@@ -28,7 +28,7 @@ struct JsonFields<cli::MigrationReport> {
     }
 };
 
-}  // namespace quorate::agent
+}  // namespace quorate
 
 namespace quorate::cli {
 namespace {
@@ -186,16 +186,13 @@ std::string next_steps(const MigrationReport& report) {
 std::string render(const std::optional<MigrationReport>& report) {
     if (!report) return "";
     std::string text = "migration from " + report->source + ": " +
-                       (report->runs ? "" : "parked in the phase ") +
-                       agent::word_for(report->phase);
+                       (report->runs ? "" : "parked in the phase ") + word_for(report->phase);
     if (report->revision != Revision{})
         text += ", at revision " + std::to_string(report->revision.value);
     return text + ": " + report->step + "\n" + next_steps(*report);
 }
 
-nlohmann::json json_of(const std::optional<MigrationReport>& report) {
-    return agent::encoded(report);
-}
+nlohmann::json json_of(const std::optional<MigrationReport>& report) { return encoded(report); }
 
 Result<void> replay_migration(const migration::MigrationFiles& files, bool quiet) {
     const auto state = QUORATE_TRY(with_cause(FailureCause::journal, files.read_state()));
@@ -204,7 +201,7 @@ Result<void> replay_migration(const migration::MigrationFiles& files, bool quiet
     bool replays = true;
     for (const migration::MigrationRun& run : state->runs) {
         text += (run.aborts ? "abort, from phase " : "apply, from phase ") +
-                agent::word_for(run.began_in) + ":\n";
+                word_for(run.began_in) + ":\n";
         std::vector<MigrationRecord> records;
         for (const migration::MigrationEntry& entry : run.entries) {
             const std::string at = "  " + utc_stamp_ms(entry.at) + "  ";

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "adapters/base/utc_stamp.hpp"
-#include "adapters/status/word_for.hpp"
+#include "adapters/base/word_for.hpp"
 #include "core/explain.hpp"
 #include "core/rules/etcd_versions.hpp"
 #include "core/rules/quorum.hpp"

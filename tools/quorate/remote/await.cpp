@@ -5,10 +5,10 @@
 #include <iostream>
 #include <thread>
 
+#include "adapters/base/word_for.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/config/settings.hpp"
 #include "adapters/status/findings.hpp"
-#include "adapters/status/word_for.hpp"
 #include "tools/quorate/print/status_text.hpp"
 #include "tools/quorate/remote/remote.hpp"
 

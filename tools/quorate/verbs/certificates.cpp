@@ -34,7 +34,7 @@ CertificateRows rows_of_folder(const CertificateFolder& folder) {
 
 Result<void> print_certificates(const Remote& target, const CertificateFolder& folder,
                                 const OutputFormat& format) {
-    if (printed(format, agent::encoded(folder))) return {};
+    if (printed(format, encoded(folder))) return {};
     std::cout << render_table(rows_of_folder(folder));
     if (folder.ca_stage == pki::Stage::settled)
         std::cout << "to give a program a certificate of its own, run: "
@@ -61,7 +61,7 @@ Result<void> print_certificates(const Remote&, const std::vector<Reply<Certifica
             silent += replica.name + " does not answer: " + folder.error().what + "\n";
             continue;
         }
-        all.emplace_back(agent::encoded(*folder)).emplace("pod", replica.name);
+        all.emplace_back(encoded(*folder)).emplace("pod", replica.name);
         CertificateRows own = rows_of_folder(*folder);
         own.erase(own.begin());  // the headings
         for (auto& row : own) {

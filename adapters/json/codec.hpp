@@ -17,12 +17,12 @@
 #include <utility>
 #include <vector>
 
-#include "adapters/status/word_for.hpp"
+#include "adapters/base/word_for.hpp"
 #include "core/base/ids.hpp"
 #include "core/base/instant.hpp"
 #include "core/base/names.hpp"
 
-namespace quorate::agent {
+namespace quorate {
 
 template <class T>
 struct JsonFields;
@@ -168,4 +168,4 @@ struct JsonCodec<std::vector<T>> {
     }
 };
 
-}  // namespace quorate::agent
+}  // namespace quorate

@@ -1,4 +1,4 @@
-// How a status names the value of an enum, in text and in JSON.
+// The name of the value of an enum, in text and in JSON.
 #pragma once
 
 #include <algorithm>
@@ -6,7 +6,7 @@
 
 #include "core/base/names.hpp"
 
-namespace quorate::agent {
+namespace quorate {
 
 // "quorum-lost" for `quorum_lost`.
 template <class Enum>
@@ -16,4 +16,4 @@ std::string word_for(Enum value) {
     return word;
 }
 
-}  // namespace quorate::agent
+}  // namespace quorate
