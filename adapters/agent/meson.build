@@ -5,5 +5,5 @@ adapters_agent = static_library('adapters_agent',
   'stop_request.cpp',
   'etcd_stop.cpp', 'control_plane.cpp', 'inbox.cpp', 'health/replica_health.cpp', 'reporter.cpp',
   include_directories: root,
-  link_with: [core_engine, core_wire, adapters_journal, adapters_log, adapters_status, replay_lib],
+  link_with: [core_engine, core_wire, adapters_journal, adapters_log, adapters_questions, adapters_status, replay_lib],
   dependencies: [light, boost, json, threads], override_options: together)

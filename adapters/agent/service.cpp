@@ -4,22 +4,20 @@
 #include <condition_variable>
 #include <deque>
 #include <mutex>
-#include <nlohmann/json.hpp>
 
 #include "adapters/agent/health/disk_probe.hpp"
 #include "adapters/agent/health/health.hpp"
-#include "adapters/api/server.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/config/quota.hpp"
 #include "adapters/config/settings.hpp"
 #include "adapters/disk/separate_wal.hpp"
 #include "adapters/journal/journal.hpp"
+#include "adapters/questions/agent_socket.hpp"
 #include "adapters/seed/private_etcd.hpp"
 #include "adapters/status/causes.hpp"
 #include "adapters/status/explained_of.hpp"
 #include "adapters/status/prompt.hpp"
 #include "adapters/status/status.hpp"
-#include "adapters/status/status_json.hpp"
 #include "core/facts/evidence.hpp"
 #include "core/rules/intent.hpp"
 #include "core/rules/quorum.hpp"
@@ -61,16 +59,15 @@ struct Service::Shared {
     State state;
     StatusExtras extras;
     Instant published_at;  // since boot; the main thread publishes every second
-    std::deque<api::Explained> recent;
+    std::deque<Explained> recent;
     AgentConfig config;
     std::function<void(Observation)> post;
     std::condition_variable published;
     bool is_ending = false;
-    std::mutex asking;  // the core keeps only the last request, so they take turns
     DiskProbe disk;
-    std::unique_ptr<api::Server> server;
+    std::unique_ptr<questions::AgentSocket> socket;
 
-    std::string status() {
+    std::optional<AgentStatus> status() {
         const auto stalled = disk.stalled_for(disk::running_wal_of({config.paths.volume}));
         const std::lock_guard guard(mutex);
         StatusExtras now = extras;
@@ -89,13 +86,13 @@ struct Service::Shared {
             for (auto& [ordinal, answer] : now.latest)
                 answer = {};
         }
-        return status_text(status_of(state, now));
+        return status_of(state, now);
     }
 
-    std::vector<api::Explained> recently() {
+    std::vector<Explained> recently() {
         const std::lock_guard guard(mutex);
-        std::vector<api::Explained> found;
-        for (const api::Explained& one : recent)
+        std::vector<Explained> found;
+        for (const Explained& one : recent)
             if (!one.reason.empty()) found.push_back(one);
         return found;
     }
@@ -122,7 +119,7 @@ struct Service::Shared {
             "recover");
     }
 
-    Result<std::string> plan() {
+    Result<RecoveryOffer> plan() {
         const std::lock_guard guard(mutex);
         if (auto may = may_recover(); !may) return tl::unexpected(may.error());
         const auto made = recovery_plan(state);
@@ -132,8 +129,7 @@ struct Service::Shared {
                 "no replica has reported a usable volume; bring one back or restore a "
                 "snapshot",
                 "recover");
-        return json_of(RecoveryOffer{*made, blocked_by(config), no_contact_for(state, *made)})
-            .dump();
+        return RecoveryOffer{*made, blocked_by(config), no_contact_for(state, *made)};
     }
 
     Result<void> approved(const std::string& token) {
@@ -165,7 +161,6 @@ struct Service::Shared {
     // `taken_at` is the instant of the last one of this kind that the core has taken up.
     Result<std::string> ask_core(Observation request, OperationId id,
                                  Instant RequestState::*taken_at) {
-        const std::lock_guard turn(asking);
         std::unique_lock lock(mutex);
         const Instant before = state.request.*taken_at;
         const auto is_answered = [&] {
@@ -174,16 +169,14 @@ struct Service::Shared {
                    (asked.cancel == id || (asked.request && asked.request->id == id));
         };
         if (!is_ending) post(std::move(request));
-        published.wait_for(lock, std::chrono::microseconds(request_patience.us),
+        published.wait_for(lock, std::chrono::microseconds(questions::request_patience.us),
                            [&] { return is_ending || is_answered(); });
         if (!is_answered()) return unknown("the record does not have the request yet", "");
         return state.request.refused == id ? state.request.refusal : std::string();
     }
 
-    Result<std::string> request(const std::string& json) {
-        const auto operation = request_in(json);
-        if (!operation) return "the request is invalid: " + operation.error().what;
-        return ask_core(OperationRequested{*operation}, operation->id, &RequestState::request_at);
+    Result<std::string> request(const Operation& operation) {
+        return ask_core(OperationRequested{operation}, operation.id, &RequestState::request_at);
     }
 
     Result<std::string> cancel(OperationId id) {
@@ -199,7 +192,7 @@ Service::~Service() {
         shared_->is_ending = true;
     }
     shared_->published.notify_all();
-    shared_->server.reset();
+    shared_->socket.reset();
 }
 
 Result<std::unique_ptr<Service>> Service::start(const AgentConfig& config,
@@ -208,27 +201,22 @@ Result<std::unique_ptr<Service>> Service::start(const AgentConfig& config,
     shared->config = config;
     shared->post = std::move(post);
     Shared* raw = shared.get();
-    auto server = api::Server::start(
-        config.paths.socket, {[raw] { return raw->status(); }, [raw] { return raw->recently(); },
-                              [raw] { return raw->plan(); },
-                              [raw](const std::string& token) { return raw->approved(token); },
-                              [raw](const std::string& json) { return raw->request(json); },
-                              [raw](OperationId id) { return raw->cancel(id); }});
-    if (!server) return tl::unexpected(server.error());
-    shared->server = std::move(*server);
+    const questions::AgentAnswers answers{.status = std::bind_front(&Shared::status, raw),
+                                          .recovery_plan = std::bind_front(&Shared::plan, raw),
+                                          .approve = std::bind_front(&Shared::approved, raw),
+                                          .request = std::bind_front(&Shared::request, raw),
+                                          .cancel = std::bind_front(&Shared::cancel, raw),
+                                          .decisions = std::bind_front(&Shared::recently, raw)};
+    shared->socket = QUORATE_TRY(questions::AgentSocket::start(config.paths.socket, answers));
     return std::unique_ptr<Service>(new Service(std::move(shared)));
 }
 
 void Service::decided(const Record& record) {
-    const api::Explained explained = explained_of(record.event, record.decision);
-    // In this order, a client that begins to follow in between gets the decision from one of the
-    // two.
-    {
-        const std::lock_guard guard(shared_->mutex);
-        shared_->recent.push_back(explained);
-        if (shared_->recent.size() > recent_max) shared_->recent.pop_front();
-    }
-    shared_->server->publish(explained);
+    const Explained explained = explained_of(record.event, record.decision);
+    const std::lock_guard guard(shared_->mutex);
+    shared_->recent.push_back(explained);
+    if (shared_->recent.size() > recent_max) shared_->recent.pop_front();
+    if (!explained.reason.empty()) shared_->socket->note_decision();
 }
 
 void Service::publish(const State& state, StatusExtras extras) {

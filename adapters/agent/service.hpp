@@ -1,5 +1,5 @@
 // Answers people's requests to a running agent, on its unix socket: status, recent decisions,
-// recovery, operations, its journal. Answers come from copies that the main thread publishes, so
+// recovery and operations. Answers come from copies that the main thread publishes, so
 // that no caller waits for that thread.
 #pragma once
 
@@ -16,7 +16,7 @@ namespace quorate::agent {
 
 class Service {
   public:
-    // `post` hands what a person has asked for to the core. The API's threads call it.
+    // `post` hands what a person has asked for to the core. The socket's threads call it.
     static Result<std::unique_ptr<Service>> start(const AgentConfig& config,
                                                   std::function<void(Observation)> post);
     ~Service();

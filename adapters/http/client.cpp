@@ -95,6 +95,30 @@ void sign(CURL* handle, const S3Key& key) {
     curl_easy_setopt(handle, CURLOPT_PASSWORD, key.secret.c_str());
 }
 
+struct PeerCheck {
+    const Request& request;
+    int connection = -1;
+    Result<void> result = {};
+};
+
+int note_connection(void* by, curl_socket_t connection, curlsocktype) {
+    static_cast<PeerCheck*>(by)->connection = connection;
+    return CURL_SOCKOPT_OK;
+}
+
+int run_check(void* by, char*, char*, int, int) {
+    auto& [request, connection, result] = *static_cast<PeerCheck*>(by);
+    if (connection >= 0) result = request.check_peer(connection);
+    return result ? CURL_PREREQFUNC_OK : CURL_PREREQFUNC_ABORT;
+}
+
+void check_before_sending(CURL* handle, PeerCheck& check) {
+    curl_easy_setopt(handle, CURLOPT_SOCKOPTFUNCTION, note_connection);
+    curl_easy_setopt(handle, CURLOPT_SOCKOPTDATA, &check);
+    curl_easy_setopt(handle, CURLOPT_PREREQFUNCTION, run_check);
+    curl_easy_setopt(handle, CURLOPT_PREREQDATA, &check);
+}
+
 void limit(CURL* handle, const Request& request, Span deadline) {
     const auto ms = static_cast<long>(std::max<std::int64_t>(deadline.us / 1000, 1));
     curl_easy_setopt(handle, CURLOPT_CONNECTTIMEOUT_MS, std::min(ms, connect_ms_max));
@@ -149,6 +173,8 @@ Result<Response> Client::fetch(const Request& request, Span deadline) {
         curl_easy_setopt(raw, CURLOPT_RANGE, (std::to_string(request.offset) + "-").c_str());
     if (!request.socket.empty())
         curl_easy_setopt(raw, CURLOPT_UNIX_SOCKET_PATH, request.socket.c_str());
+    PeerCheck check{request};
+    if (request.check_peer) check_before_sending(raw, check);
     if (!request.connect_to.empty()) curl_easy_setopt(raw, CURLOPT_CONNECT_TO, route.get());
     curl_easy_setopt(raw, CURLOPT_CAINFO, system_ca_file());
     if (request.tls) identify(raw, *request.tls);
@@ -165,6 +191,7 @@ Result<Response> Client::fetch(const Request& request, Span deadline) {
     curl_easy_setopt(raw, CURLOPT_WRITEFUNCTION, receive);
     curl_easy_setopt(raw, CURLOPT_WRITEDATA, &receiving);
     if (const CURLcode code = curl_easy_perform(raw); code != CURLE_OK) {
+        QUORATE_TRY(check.result);
         curl_off_t connected = 0;  // when, in microseconds; 0: never
         curl_easy_getinfo(raw, CURLINFO_PRETRANSFER_TIME_T, &connected);
         if (connected == 0) return unavailable(why(code, details, request), request.url);

@@ -52,6 +52,8 @@ struct Request {
     std::uint64_t offset = 0;
     std::size_t body_max = std::size_t{1} << 20;  // bytes of Response::body
     std::string connect_to = {};                  // HOST:PORT, instead of those of the URL
+    // Gets the descriptor of a new connection before anything is sent. Its failure is the result.
+    std::function<Result<void>(int connection)> check_peer = {};
 };
 
 struct Response {

@@ -25,7 +25,10 @@
 namespace quorate {
 
 template <class T>
-struct JsonFields;
+struct JsonFields {
+    static_assert(std::is_empty_v<T>, "a struct that has fields must list them");
+    static void of(auto&, auto&) {}
+};
 
 template <class T>
 struct JsonCodec;

@@ -9,13 +9,11 @@
 
 #include "adapters/base/files.hpp"
 #include "adapters/base/utc_stamp.hpp"
-#include "adapters/json/field.hpp"
-#include "adapters/json/reader.hpp"
-#include "adapters/json/text.hpp"
 #include "adapters/pki/clients.hpp"
 #include "adapters/pki/pki.hpp"
 #include "adapters/process/log_file.hpp"
-#include "adapters/questions/json_fields.hpp"
+#include "adapters/questions/agent_socket.hpp"
+#include "adapters/questions/messages.hpp"
 #include "adapters/questions/records.hpp"
 #include "adapters/status/status.hpp"
 
@@ -24,25 +22,8 @@ namespace {
 
 constexpr const char* salvaged_file = "salvaged.db";
 
-template <std::size_t index = 0>
-Result<Question> question_in(const nlohmann::json& request) {
-    const std::string name = text_field(request, "/question");
-    if constexpr (index == std::variant_size_v<Question>) {
-        return failure_of(FailureCause::unsupported,
-                          "its release of Quorate does not know the question \"" + name +
-                              "\"; use the same release on both sides");
-    } else {
-        using Asked = std::variant_alternative_t<index, Question>;
-        if (name != Asked::name) return question_in<index + 1>(request);
-        return Question(decoded<Asked>(field(request, "/arguments")));
-    }
-}
-
-template <class Answer>
-std::string reply_with(const Result<Answer>& answer) {
-    if (!answer) return questions::reply_with(answer.error());
-    return "{\"answer\":" + json_line(encoded(*answer)) + "}";
-}
+// The asker has a deadline of its own. With a short one here, a slow agent would look silent to it.
+constexpr Span remote_askers_patience = seconds(10);
 
 tl::unexpected<Failure> not_asked_before(const char* question) {
     return refused(std::string("the question \"") + question + "\" must come first", "");
@@ -50,11 +31,14 @@ tl::unexpected<Failure> not_asked_before(const char* question) {
 
 }  // namespace
 
-Result<std::string> Answerer::call(const std::string& request, Span) {
-    const auto question = question_in(parse_json(request, request_size_max));
+Result<std::string> Answerer::call(const std::string& request, Span work) {
+    if (const auto needed = work_of_agent(request))
+        return pass_to_agent(files_.agent_socket, request, std::max(work, *needed));
+    const auto question = question_in<VolumeQuestion>(parse_json(request, request_size_max));
     if (!question) return reply_with(question.error());
-    std::string reply =
-        std::visit([this](const auto& asked) { return reply_with(answer(asked)); }, *question);
+    std::string reply = std::visit(
+        [this]<class Asked>(const Asked& asked) { return reply_of<Asked>(answer(asked)); },
+        *question);
     if (reply.size() > reply_size_max) return reply_with(reply_is_too_large());
     return reply;
 }
@@ -72,8 +56,7 @@ Result<EtcdLog::Answer> Answerer::answer(const EtcdLog& asked) const {
 Result<Decisions::Answer> Answerer::answer(const Decisions& asked) const {
     ReplicaDecisions found = QUORATE_TRY(read_decisions(files_.journal, files_.replica, asked));
     if (!files_.migration.empty() && !asked.event)
-        for (api::Explained& step :
-             migration_decisions(migration::MigrationFiles(files_.migration)))
+        for (Explained& step : migration_decisions(migration::MigrationFiles(files_.migration)))
             found.push_back({files_.replica, std::move(step)});
     return found;
 }
@@ -178,7 +161,7 @@ Result<RenewCertificates::Answer> Answerer::answer(const RenewCertificates&) con
 Result<void> answer_all(Answerer& answerer, std::istream& requests, std::ostream& replies) {
     std::string request(request_size_max + 1, '\0');
     while (requests.getline(request.data(), static_cast<std::streamsize>(request.size()))) {
-        replies << QUORATE_TRY(answerer.call(request.c_str(), {})) << std::endl;
+        replies << QUORATE_TRY(answerer.call(request.c_str(), remote_askers_patience)) << std::endl;
         if (!replies) return unavailable("cannot write the reply", "");
     }
     if (requests.eof()) return {};

@@ -1,5 +1,6 @@
-// Answers questions (questions.hpp) from the files of a replica on this machine. It is the line of
-// a command that runs beside the replica, and `quorate answer` puts it at the end of the others.
+// Answers questions (questions.hpp) from the files of a replica on this machine, or passes them on
+// to its agent. It is the line of a command that runs beside the replica, and `quorate answer` puts
+// it at the end of the others.
 #pragma once
 
 #include <filesystem>
@@ -20,6 +21,7 @@ struct ReplicaFiles {
     std::filesystem::path journal;
     std::filesystem::path etcd_log;
     std::filesystem::path pki;
+    std::filesystem::path agent_socket;
     std::filesystem::path workplace;            // has room for copies of a database
     std::filesystem::path migration = {};       // of migration::MigrationFiles; empty: it has none
     std::filesystem::path former_servers = {};  // empty: it is not a server
@@ -33,7 +35,8 @@ class Answerer final : public Line {
   public:
     explicit Answerer(ReplicaFiles files) : files_(std::move(files)) {}
 
-    // Never fails: a failure is in the reply.
+    // Never fails: a failure is in the reply. The agent gets `work`, or more if its question needs
+    // it.
     Result<std::string> call(const std::string& request, Span work) override;
 
   private:

@@ -6,6 +6,7 @@
 #include "adapters/json/codec.hpp"
 #include "adapters/json/reader.hpp"
 #include "adapters/json/text.hpp"
+#include "adapters/questions/agent_socket.hpp"
 #include "adapters/questions/program_line.hpp"
 
 namespace quorate::questions {
@@ -14,6 +15,7 @@ namespace {
 constexpr Span reply_patience = minutes(1);  // beyond the work of the question
 constexpr Span wait_of_one_post = seconds(1);
 constexpr Span post_deadline = seconds(30);  // for the largest reply on a slow network
+constexpr Span ping_deadline = seconds(2);
 constexpr Span closing_deadline = seconds(3);
 
 struct Posted {
@@ -45,6 +47,9 @@ DoorLine::~DoorLine() {
 }
 
 Result<std::string> DoorLine::call(const std::string& request, Span work) {
+    if (work_of_agent(request)) return post_(request, work);
+    // This finds out soon that a server is off.
+    if (requests_ == 0) QUORATE_TRY(post_("", ping_deadline));
     const std::string body = json_line(encoded(Posted{id_, ++requests_, request}));
     const Span deadline = reply_patience + work;
     for (const Instant end = clock::since_boot() + deadline; clock::since_boot() < end;) {
@@ -79,6 +84,8 @@ Result<std::shared_ptr<OpenLines::Open>> OpenLines::find_or_open(std::uint64_t i
 }
 
 std::string OpenLines::respond(const std::string& body) {
+    if (body.empty()) return "";
+    if (const auto work = work_of_agent(body)) return pass_to_agent(agent_socket_, body, *work);
     const auto posted = decoded<Posted>(parse_json(body));
     if (posted.number == 0) {
         close_where([&](std::uint64_t id, const Open&) { return id == posted.line; });

@@ -5,9 +5,13 @@
 // A door limits the age of a connection, and a survey may take longer. So each POST waits only
 // briefly, and the asker repeats it until the reply is there. A repeated POST is harmless: the door
 // knows it by its number.
+//
+// A question for the agent needs none of this. Its request is the body of a single POST, which the
+// door passes on to the agent's socket.
 #pragma once
 
 #include <cstdint>
+#include <filesystem>
 #include <functional>
 #include <map>
 #include <memory>
@@ -36,7 +40,8 @@ class DoorLine final : public Line {
     bool door_answers_ = false;
 };
 
-// The lines that are open at a door. Several threads may call; each call may block for seconds.
+// The lines that are open at a door. Several threads may call; each call may block for seconds,
+// or for the work of a question for the agent.
 class OpenLines {
   public:
     static constexpr std::size_t lines_max = 16;
@@ -44,9 +49,11 @@ class OpenLines {
     static constexpr Span silence_max = minutes(1);
 
     // `command` starts `quorate answer`.
-    explicit OpenLines(std::vector<std::string> command) : command_(std::move(command)) {}
+    OpenLines(std::vector<std::string> command, std::filesystem::path agent_socket)
+        : command_(std::move(command)), agent_socket_(std::move(agent_socket)) {}
 
-    // The response to one POST of a DoorLine. Empty: the reply is not there yet.
+    // The response to one POST of a DoorLine. Empty: the reply is not there yet. An empty
+    // body only asks whether the door answers, and gets an empty response.
     std::string respond(const std::string& body);
     // Closes the lines that have not been used for this long.
     void close_silent(Span silence);
@@ -57,6 +64,7 @@ class OpenLines {
     void close_where(const std::function<bool(std::uint64_t id, const Open&)>& is_over);
 
     const std::vector<std::string> command_;
+    const std::filesystem::path agent_socket_;
     std::mutex mutex_;
     std::map<std::uint64_t, std::shared_ptr<Open>> lines_;
 };

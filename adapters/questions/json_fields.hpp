@@ -3,8 +3,10 @@
 #pragma once
 
 #include "adapters/base/base64.hpp"
+#include "adapters/json/text.hpp"
 #include "adapters/questions/questions.hpp"
-#include "adapters/status/kept_folder_json.hpp"
+#include "adapters/status/answer_codecs.hpp"
+#include "adapters/status/status_json.hpp"
 
 namespace quorate {
 
@@ -30,16 +32,23 @@ struct JsonFields<questions::Decisions> {
 };
 
 template <>
+struct JsonFields<Explained> {
+    static void of(auto& field, auto& x) {
+        field("event", x.seq);
+        field("at_us", x.at);
+        field("observation", x.observation);
+        field("rules", x.rules);
+        field("reason", x.reason);
+        field("commands", x.commands);
+        field("is_main", x.is_main);
+    }
+};
+
+template <>
 struct JsonFields<questions::ReplicaDecision> {
     static void of(auto& field, auto& x) {
         field("replica", x.replica);
-        field("event", x.decision.seq);
-        field("at_us", x.decision.at);
-        field("observation", x.decision.observation);
-        field("rules", x.decision.rules);
-        field("reason", x.decision.reason);
-        field("commands", x.decision.commands);
-        field("is_main", x.decision.is_main);
+        JsonFields<Explained>::of(field, x.decision);
     }
 };
 
@@ -82,11 +91,6 @@ struct JsonFields<questions::JournalExtent> {
 template <>
 struct JsonFields<questions::JournalRecords> {
     static void of(auto& field, auto& x) { field("from", x.from); }
-};
-
-template <>
-struct JsonFields<questions::SetAside> {
-    static void of(auto&, auto&) {}
 };
 
 template <>
@@ -176,16 +180,6 @@ struct JsonFields<questions::SalvagedBytes> {
     static void of(auto& field, auto& x) { field("offset", x.offset); }
 };
 
-template <>
-struct JsonFields<questions::Certificates> {
-    static void of(auto&, auto&) {}
-};
-
-template <>
-struct JsonFields<questions::RenewCertificates> {
-    static void of(auto&, auto&) {}
-};
-
 // These two are also the output of `quorate certificates list --output json`.
 template <>
 struct JsonFields<questions::CertificateRow> {
@@ -206,6 +200,32 @@ struct JsonFields<questions::CertificateFolder> {
         field("authority", x.ca_stage);
         field("certificates", x.certificates);
     }
+};
+
+// An agent must not carry out the part of a request that it understands.
+template <>
+struct JsonCodec<questions::Request> {
+    static nlohmann::json write(const questions::Request& asked) {
+        return asked.operation ? json_in(agent::request_text(*asked.operation)) : nlohmann::json();
+    }
+    static void read(const nlohmann::json& json, questions::Request& asked) {
+        asked.operation = agent::request_in(json_line(json));
+    }
+};
+
+template <>
+struct JsonFields<questions::Cancel> {
+    static void of(auto& field, auto& x) { field("operation", x.id); }
+};
+
+template <>
+struct JsonFields<questions::Approve> {
+    static void of(auto& field, auto& x) { field("plan_id", x.token); }
+};
+
+template <>
+struct JsonFields<questions::DecisionsAfter> {
+    static void of(auto& field, auto& x) { field("event", x.event); }
 };
 
 }  // namespace quorate

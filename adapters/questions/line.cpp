@@ -56,6 +56,12 @@ template Result<Salvaged::Answer> ask(Line&, const Salvaged&);
 template Result<SalvagedBytes::Answer> ask(Line&, const SalvagedBytes&);
 template Result<Certificates::Answer> ask(Line&, const Certificates&);
 template Result<RenewCertificates::Answer> ask(Line&, const RenewCertificates&);
+template Result<Status::Answer> ask(Line&, const Status&);
+template Result<Request::Answer> ask(Line&, const Request&);
+template Result<Cancel::Answer> ask(Line&, const Cancel&);
+template Result<RecoveryPlan::Answer> ask(Line&, const RecoveryPlan&);
+template Result<Approve::Answer> ask(Line&, const Approve&);
+template Result<DecisionsAfter::Answer> ask(Line&, const DecisionsAfter&);
 
 std::string reply_with(const Failure& failure) {
     return json_line({{"failure",

@@ -1,6 +1,7 @@
 // A line is a connection to one replica, on which a command asks questions (questions.hpp) one
 // after the other. There are three: a call in this process (answerer.hpp), the door of a server
 // (door_line.hpp), and a program such as `kubectl exec POD -- quorate answer` (program_line.hpp).
+// Each passes a question for the agent on to its socket (agent_socket.hpp).
 //
 // A request and its reply are each one line of JSON. A failure keeps its kind and its cause.
 //

@@ -1,5 +1,6 @@
-// What a command can ask the volume of a replica. A question is a struct with an answer type. One
-// function answers it beside the replica (answerer.hpp), also while no agent runs there.
+// What a command can ask a replica. A question is a struct with an answer type. Those of
+// VolumeQuestion are answered from the replica's files (answerer.hpp), also while no agent runs
+// there; those of AgentQuestion by its agent (agent_socket.hpp).
 //
 //     const auto text = QUORATE_TRY(ask(line, EtcdLog{50}));
 //
@@ -13,11 +14,12 @@
 #include <variant>
 #include <vector>
 
-#include "adapters/api/explained.hpp"
 #include "adapters/journal/source.hpp"
 #include "adapters/pki/ca.hpp"
 #include "adapters/seed/volume_survey.hpp"
 #include "adapters/status/agent_status.hpp"
+#include "adapters/status/explained.hpp"
+#include "adapters/status/recovery_offer.hpp"
 
 namespace quorate::questions {
 
@@ -37,7 +39,7 @@ struct EtcdLog {
 
 struct ReplicaDecision {
     Ordinal replica;
-    api::Explained decision;
+    Explained decision;
 };
 using ReplicaDecisions = std::vector<ReplicaDecision>;
 
@@ -157,7 +159,72 @@ struct RenewCertificates {
     using Answer = std::vector<std::string>;
 };
 
-using Question = std::variant<EtcdLog, Decisions, Journal, JournalRecords, SetAside, PurgeSetAside,
-                              Survey, Salvaged, SalvagedBytes, Certificates, RenewCertificates>;
+using VolumeQuestion =
+    std::variant<EtcdLog, Decisions, Journal, JournalRecords, SetAside, PurgeSetAside, Survey,
+                 Salvaged, SalvagedBytes, Certificates, RenewCertificates>;
+
+// For the questions below, `work` is all the time that the agent gets. A failure is `unavailable`
+// if the agent has not got the question, and `unknown` if it may have: then it may take effect.
+
+// nullopt: the agent knows nothing yet.
+struct Status {
+    static constexpr const char* name = "status";
+    static constexpr Span work = seconds(2);
+    using Answer = std::optional<agent::AgentStatus>;
+};
+
+// How long an agent lets a caller wait for the record. By default the core drops a request that it
+// could not write a little earlier, so that the caller gets a clear refusal.
+inline constexpr Span request_patience = seconds(35);
+
+// Hands an operation to the agent. The answer is its refusal; empty: the record has the operation.
+struct Request {
+    static constexpr const char* name = "request";
+    static constexpr Span work = request_patience + seconds(3);
+    using Answer = std::string;
+
+    // An asker gives a value. The agent sees a failure where agent::request_in() returns one.
+    Result<Operation> operation;
+};
+
+// The answer is as that of Request.
+struct Cancel {
+    static constexpr const char* name = "cancel";
+    static constexpr Span work = Request::work;
+    using Answer = Request::Answer;
+
+    OperationId id;
+};
+
+// The agent's plan for a rebuild. Refused: it has none.
+struct RecoveryPlan {
+    static constexpr const char* name = "recovery-plan";
+    static constexpr Span work = Status::work;
+    using Answer = agent::RecoveryOffer;
+};
+
+struct Approved {};
+
+// Approves the RecoveryPlan that has this token.
+struct Approve {
+    static constexpr const char* name = "approve";
+    static constexpr Span work = seconds(10);
+    using Answer = Approved;
+
+    std::string token;
+};
+
+// The agent's recent decisions after this event, oldest first. If there is none, it waits for one,
+// but at most `wait_max`, so that an asker can end soon.
+struct DecisionsAfter {
+    static constexpr const char* name = "decisions-after";
+    static constexpr Span wait_max = milliseconds(500);
+    static constexpr Span work = wait_max + Status::work;
+    using Answer = std::vector<Explained>;
+
+    EventSeq event;
+};
+
+using AgentQuestion = std::variant<Status, Request, Cancel, RecoveryPlan, Approve, DecisionsAfter>;
 
 }  // namespace quorate::questions

@@ -20,7 +20,7 @@ tl::unexpected<Failure> unreadable(EventSeq seq, const std::string& what) {
     return refused("record " + std::to_string(seq.value) + " cannot be read: " + what, "journal");
 }
 
-Result<api::Explained> explained(EventSeq seq, std::string_view bytes) {
+Result<Explained> explained(EventSeq seq, std::string_view bytes) {
     const auto entry = wire::decode_entry(bytes);
     if (const auto* error = std::get_if<wire::WireError>(&entry))
         return unreadable(seq, error->what);
@@ -35,7 +35,7 @@ Result<api::Explained> explained(EventSeq seq, std::string_view bytes) {
 }
 
 // Of a retry only the newest round is kept: the attempt and its refusal.
-void forget_repeated(std::deque<api::Explained>& kept, const api::Explained& next) {
+void forget_repeated(std::deque<Explained>& kept, const Explained& next) {
     for (std::size_t back = 1; back <= std::min<std::size_t>(2, kept.size()); ++back) {
         const auto earlier = kept.end() - static_cast<std::ptrdiff_t>(back);
         if (earlier->reason != next.reason) continue;
@@ -44,10 +44,10 @@ void forget_repeated(std::deque<api::Explained>& kept, const api::Explained& nex
     }
 }
 
-Result<api::Explained> decision_at(const journal::Source& source, EventSeq seq) {
+Result<Explained> decision_at(const journal::Source& source, EventSeq seq) {
     const std::string range = "this journal holds events " + std::to_string(source.first().value) +
                               " to " + std::to_string(source.last().value);
-    std::optional<Result<api::Explained>> found;
+    std::optional<Result<Explained>> found;
     auto read = source.for_each(seq, [&](EventSeq at, std::string_view bytes) {
         if (at == seq) found = explained(at, bytes);
         return false;
@@ -69,7 +69,7 @@ Result<std::unique_ptr<journal::Source>> open_source(const std::filesystem::path
 }
 
 Result<void> for_each_record(const journal::Source& source, EventSeq from,
-                             const std::function<void(const api::Explained&)>& visit) {
+                             const std::function<void(const Explained&)>& visit) {
     std::optional<Failure> failure;
     QUORATE_TRY(source.for_each(from, [&](EventSeq seq, std::string_view bytes) {
         const auto record = explained(seq, bytes);
@@ -84,16 +84,16 @@ Result<void> for_each_record(const journal::Source& source, EventSeq from,
     return {};
 }
 
-Result<std::vector<api::Explained>> last_decisions(const journal::Source& source, std::size_t count,
-                                                   DecisionKinds which) {
-    std::deque<api::Explained> last;
-    QUORATE_TRY(for_each_record(source, source.first(), [&](const api::Explained& record) {
+Result<std::vector<Explained>> last_decisions(const journal::Source& source, std::size_t count,
+                                              DecisionKinds which) {
+    std::deque<Explained> last;
+    QUORATE_TRY(for_each_record(source, source.first(), [&](const Explained& record) {
         if (which == DecisionKinds::main ? !record.is_main : record.reason.empty()) return;
         if (which == DecisionKinds::main) forget_repeated(last, record);
         last.push_back(record);
         if (last.size() > count) last.pop_front();
     }));
-    return std::vector<api::Explained>(last.begin(), last.end());
+    return std::vector<Explained>(last.begin(), last.end());
 }
 
 Result<ReplicaDecisions> read_decisions(const std::filesystem::path& journal, Ordinal replica,
@@ -101,14 +101,14 @@ Result<ReplicaDecisions> read_decisions(const std::filesystem::path& journal, Or
     const auto source = QUORATE_TRY(open_source(journal));
     const Ordinal owner = replica_of(*source).value_or(replica);
     if (asked.event) {
-        api::Explained decision = QUORATE_TRY(decision_at(*source, EventSeq{*asked.event}));
+        Explained decision = QUORATE_TRY(decision_at(*source, EventSeq{*asked.event}));
         return ReplicaDecisions{{owner, std::move(decision)}};
     }
     const DecisionKinds which = asked.last ? DecisionKinds::all : DecisionKinds::main;
     auto last = QUORATE_TRY(
         with_cause(FailureCause::journal, last_decisions(*source, asked.count(), which)));
     ReplicaDecisions found;
-    for (api::Explained& decision : last)
+    for (Explained& decision : last)
         found.push_back({owner, std::move(decision)});
     return found;
 }
@@ -141,13 +141,13 @@ std::string seen_by_migration(const migration::MigrationEntry& entry) {
     return text;
 }
 
-std::vector<api::Explained> migration_decisions(const migration::MigrationFiles& files) {
-    std::vector<api::Explained> decisions;
+std::vector<Explained> migration_decisions(const migration::MigrationFiles& files) {
+    std::vector<Explained> decisions;
     const auto state = files.read_state().value_or(std::nullopt);
     if (!state) return decisions;
     for (const migration::MigrationRun& run : state->runs)
         for (const migration::MigrationEntry& entry : run.entries) {
-            api::Explained one;
+            Explained one;
             one.at = entry.at;
             one.is_main = true;
             const std::string seen = seen_by_migration(entry);

@@ -48,18 +48,11 @@ std::string advertised_client_url(const machine::Layout& layout, Ordinal self);
 // Anybody may post to the first path, and only a server of the cluster to the others.
 inline constexpr std::string_view join_path = "/join";  // a Proven Hello or JoinRequest
 inline constexpr std::string_view batch_path = "/messages";
-inline constexpr std::string_view ping_path = "/ping";
 // Takes the address of a machine that asks to join. Answers with the first of its ports that is
 // closed for that server, in decimal, or with nothing.
 inline constexpr std::string_view try_ports_path = "/try-ports";
 inline constexpr std::string_view client_url_path = "/etcd/client-url";  // advertised_client_url()
-// These are passed on to the agent there (adapters/api/client.hpp).
-inline constexpr std::string_view status_path = "/agent/status";
-inline constexpr std::string_view request_path = "/agent/request";
-inline constexpr std::string_view cancel_path = "/agent/cancel";  // the id, in decimal
-inline constexpr std::string_view recovery_plan_path = "/agent/recovery-plan";
-inline constexpr std::string_view approve_path = "/agent/approve";  // the plan's token
-// For the volume there (adapters/questions/door_line.hpp).
+// For the replica there (adapters/questions/door_line.hpp).
 inline constexpr std::string_view question_path = "/question";
 
 // A failure keeps its kind on the way.

@@ -24,8 +24,8 @@ bool is_main(const Observation& seen, const Decision& decision) {
 
 }  // namespace
 
-api::Explained explained_of(const Event& event, const Decision& decision) {
-    api::Explained text;
+Explained explained_of(const Event& event, const Decision& decision) {
+    Explained text;
     text.seq = event.seq;
     text.at = event.at;
     text.observation = explain(event.observation);

@@ -1,12 +1,12 @@
 // A journal record as text.
 #pragma once
 
-#include "adapters/api/explained.hpp"
+#include "adapters/status/explained.hpp"
 #include "core/model/decision.hpp"
 #include "core/model/observation.hpp"
 
 namespace quorate::agent {
 
-api::Explained explained_of(const Event& event, const Decision& decision);
+Explained explained_of(const Event& event, const Decision& decision);
 
 }  // namespace quorate::agent

@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
-#include "adapters/api/explained.hpp"
 #include "adapters/seed/former_data.hpp"
 #include "adapters/status/agent_status.hpp"
+#include "adapters/status/explained.hpp"
 #include "core/findings.hpp"
 #include "core/model/state.hpp"
 
@@ -23,7 +23,7 @@ struct StatusExtras {
     std::optional<ControlPlaneReport> control_plane = {};  // nullopt: none is configured
     std::vector<std::string> etcd_trusts = {};             // Outbox::etcd_trusts
     NextStep certificate = {};                             // Certificates::warning
-    std::optional<api::Explained> last_decision = {};
+    std::optional<Explained> last_decision = {};
     FormerData former_data = {};
     BackupReport backup = {};
     std::vector<Finding> problems = {};

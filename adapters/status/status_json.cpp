@@ -3,7 +3,8 @@
 #include "adapters/json/codec.hpp"
 #include "adapters/json/field.hpp"
 #include "adapters/json/reader.hpp"
-#include "adapters/status/kept_folder_json.hpp"
+#include "adapters/json/text.hpp"
+#include "adapters/status/answer_codecs.hpp"
 #include "core/base/limits.hpp"
 
 namespace quorate {
@@ -369,6 +370,31 @@ struct JsonFields<agent::RecoveryOffer> {
     }
 };
 
+nlohmann::json JsonCodec<agent::RecoveryOffer>::write(const agent::RecoveryOffer& offer) {
+    return ObjectCodec<agent::RecoveryOffer>::write(offer);
+}
+
+void JsonCodec<agent::RecoveryOffer>::read(const nlohmann::json& json,
+                                           agent::RecoveryOffer& offer) {
+    ObjectCodec<agent::RecoveryOffer>::read(json, offer);
+}
+
+nlohmann::json JsonCodec<std::optional<agent::AgentStatus>>::write(
+    const std::optional<agent::AgentStatus>& status) {
+    return status ? encoded(*status) : nlohmann::json::object();
+}
+
+// A status may come from another pod, so its numbers must not make a reader loop for long.
+void JsonCodec<std::optional<agent::AgentStatus>>::read(const nlohmann::json& json,
+                                                        std::optional<agent::AgentStatus>& status) {
+    // Kubernetes accepts more replicas than Quorate runs.
+    constexpr std::uint32_t desired_count_max = 10'000;
+    auto found = decoded<agent::AgentStatus>(json);
+    if (found.self.agent && found.self.ordinal.value < limits::replicas_max &&
+        found.view.desired.value_or(0) <= desired_count_max)
+        status = std::move(found);
+}
+
 }  // namespace quorate
 
 namespace quorate::agent {
@@ -377,21 +403,7 @@ namespace {
 // Each byte of a title may take six in JSON.
 constexpr std::size_t request_bytes_max = 6 * limits::detail_max + 512;
 
-// Kubernetes accepts more replicas than Quorate runs.
-constexpr std::uint32_t desired_count_max = 10'000;
-
 bool is_control_character(unsigned char byte) { return byte < ' ' || byte == '\x7f'; }
-
-// Reasons quote other programs, so invalid UTF-8 must not throw.
-std::string line_of_json(const nlohmann::json& json) {
-    return json.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
-}
-
-// A status may come from another pod, so its numbers must not make a reader loop for long.
-bool is_plausible(const AgentStatus& status) {
-    return status.self.agent && status.self.ordinal.value < limits::replicas_max &&
-           status.view.desired.value_or(0) <= desired_count_max;
-}
 
 // A person gets the command in place of the action that agents report.
 void add_command(nlohmann::json& json, const NextStep& step, const Prompt& prompt) {
@@ -433,22 +445,11 @@ Result<Operation> request_in(std::string_view text) {
 }
 
 std::string status_text(const std::optional<AgentStatus>& status) {
-    return status ? line_of_json(encoded(*status)) : "{}";
+    return json_line(encoded(status));
 }
 
 std::optional<AgentStatus> status_in(std::string_view text) {
-    auto status = decoded<AgentStatus>(parse_json(text));
-    return is_plausible(status) ? std::optional(std::move(status)) : std::nullopt;
-}
-
-std::string statuses_text(const std::vector<AgentStatus>& statuses) {
-    return line_of_json(encoded(statuses));
-}
-
-std::vector<AgentStatus> statuses_in(std::string_view text) {
-    auto statuses = decoded<std::vector<AgentStatus>>(parse_json(text));
-    std::erase_if(statuses, [](const AgentStatus& one) { return !is_plausible(one); });
-    return statuses;
+    return decoded<std::optional<AgentStatus>>(parse_json(text));
 }
 
 nlohmann::json json_of(const ClusterStatus& status) {
@@ -472,11 +473,6 @@ nlohmann::json json_of(const ClusterStatus& status) {
 }
 
 nlohmann::json json_of(const RecoveryOffer& offer) { return encoded(offer); }
-
-std::optional<RecoveryOffer> offer_in(std::string_view text) {
-    auto offer = decoded<RecoveryOffer>(parse_json(text));
-    return offer.plan.survivors.empty() ? std::nullopt : std::optional(std::move(offer));
-}
 
 nlohmann::json json_of(const KeptFolder& kept) { return encoded(kept); }
 

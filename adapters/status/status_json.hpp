@@ -14,10 +14,6 @@
 
 namespace quorate::agent {
 
-// How long an agent lets a caller wait for the record. By default the core drops a request that it
-// could not write a little earlier, so that the caller gets a clear refusal.
-inline constexpr Span request_patience = seconds(35);
-
 // One line. The title is cut to the length that the record keeps.
 std::string request_text(Operation request);
 // Refused unless the text is exactly such a request, with an id, a title of one line, and a replica
@@ -28,16 +24,11 @@ Result<Operation> request_in(std::string_view text);
 std::string status_text(const std::optional<AgentStatus>& status);
 // nullopt: the text is not the status of an agent. Unknown fields are skipped.
 std::optional<AgentStatus> status_in(std::string_view text);
-// The same for a list, as `status --own` prints it.
-std::string statuses_text(const std::vector<AgentStatus>& statuses);
-std::vector<AgentStatus> statuses_in(std::string_view text);
 
 // With each next step spelled for the status's prompt.
 nlohmann::json json_of(const ClusterStatus& status);
 
 nlohmann::json json_of(const RecoveryOffer& offer);
-// nullopt: the text is no plan with a survivor.
-std::optional<RecoveryOffer> offer_in(std::string_view text);
 
 nlohmann::json json_of(const KeptFolder& kept);
 

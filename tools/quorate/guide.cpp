@@ -18,6 +18,7 @@ std::vector<std::string> settings() {
 const std::map<std::string, std::string> renamed_options = {{"--apply", "--approve"},
                                                             {"--give-up", "--accept-loss"},
                                                             {"--join-token", "--token"},
+                                                            {"--own", "--output"},
                                                             {"--token", "--approve"}};
 
 }  // namespace
@@ -83,7 +84,7 @@ Guide guide_to_quorate() {
             {"backup status", "status"}, {"backup list", "snapshot list"},
             {"backup create", "snapshot create"}, {"backup restore", "restore plan"},
             {"snapshot save", "snapshot create"}, {"snapshot restore", "restore plan"},
-            {"server status", "status"}},
+            {"server status", "status"}, {"relay", "answer"}},
         .usual_values = {
             {"wait --for", awaited_states}, {"set SETTINGS", settings()}, {"up --set", settings()},
             {"upgrade --etcd", releases}, {"up --etcd", releases}},

@@ -54,7 +54,6 @@ void add_verbs(const quorate::cli::Verb& program) {
     add_auth(program, directory_locator);
     add_run(program);
     add_control_plane(program);
-    add_relay(program, directory_locator);
     add_answer(program);
     add_delete_stuck_pods(program);
     add_version(program);

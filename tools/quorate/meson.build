@@ -37,7 +37,7 @@ quorate_cli = static_library('quorate_cli',
   'verbs/answer.cpp',
   include_directories: root,
   cpp_args: '-DQUORATE_VERSION="' + meson.project_version() + '"',
-  link_with: [cli_lib, adapters_agent, adapters_http, adapters_kube, adapters_machine_place, adapters_pod_place, adapters_server_place, adapters_backup_run, adapters_migration, adapters_vcluster, adapters_api, adapters_journal, adapters_machine, adapters_pki,
+  link_with: [cli_lib, adapters_agent, adapters_http, adapters_kube, adapters_machine_place, adapters_pod_place, adapters_server_place, adapters_backup_run, adapters_migration, adapters_vcluster, adapters_journal, adapters_machine, adapters_pki,
     adapters_checkup, adapters_process, adapters_questions, core, core_wire, replay_lib, incident_lib],
   dependencies: [light, json, boost, threads],
   override_options: together)

@@ -16,7 +16,6 @@
 #include <system_error>
 #include <vector>
 
-#include "adapters/api/client.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/own_program.hpp"
 #include "adapters/base/warn.hpp"
@@ -28,7 +27,7 @@
 #include "adapters/process/output_spool.hpp"
 #include "adapters/process/pid_file.hpp"
 #include "adapters/process/recorded_process.hpp"
-#include "adapters/status/ask.hpp"
+#include "adapters/questions/ask_status.hpp"
 
 namespace quorate::machine {
 namespace {
@@ -212,7 +211,7 @@ void Supervisor::ask_to_end(std::uint32_t ordinal) {
 // An agent that gets SIGTERM before it answers ends at once, and its etcd does not start.
 bool Supervisor::may_be_signalled(std::uint32_t ordinal) const {
     if (wanted() == 0 || !slots_[ordinal].votes) return true;
-    return api::Client(layout_.socket(Ordinal{ordinal})).status(ready_deadline).has_value();
+    return agent::ask_status(layout_, Ordinal{ordinal}).has_value();
 }
 
 // The agent of a new leader may be the last one whose probe shows that. So this takes the leader
@@ -258,9 +257,7 @@ void Supervisor::end_surplus() {
 bool Supervisor::may_follow(std::uint32_t ordinal) {
     for (std::uint32_t i = 0; i < ordinal; ++i) {
         if (slots_[i].pid == 0 || slots_[i].ending) return false;
-        api::Client client(layout_.socket(Ordinal{i}));
-        const auto status = client.status(ready_deadline);
-        if (!status || !agent::next_may_start(*status)) return false;
+        if (!agent::next_may_start(agent::ask_status(layout_, Ordinal{i}))) return false;
     }
     return true;
 }

@@ -8,8 +8,7 @@
 #include "adapters/base/warn.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/places/machine/generations.hpp"
-#include "adapters/status/ask.hpp"
-#include "adapters/status/status_json.hpp"
+#include "adapters/questions/ask_status.hpp"
 #include "core/rules/slow_disks.hpp"
 
 namespace quorate::servers {
@@ -46,7 +45,6 @@ AgentKeeper::AgentKeeper(Loop& loop, machine::Layout layout, Ordinal self, Hooks
       hooks_(std::move(hooks)),
       timer_(loop),
       probe_timer_(loop),
-      client_(layout_.socket(self)),
       tasks_(loop, 1) {}
 
 void AgentKeeper::start() {
@@ -130,7 +128,7 @@ void AgentKeeper::tune() {
 void AgentKeeper::probe() {
     tasks_.run([this] {
         Service service;
-        const auto status = agent::status_in(client_.status(agent::ask_deadline).value_or(""));
+        const auto status = agent::ask_status(layout_, self_);
         if (status && status->self.ready && status->self.role == agent::Role::voter)
             service = {status->self.member_id, status->view.voters,
                        status->self.leader && status->self.agent->sync_time >= sync_is_slow_from};

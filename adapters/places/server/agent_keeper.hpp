@@ -6,7 +6,6 @@
 #include <memory>
 #include <string>
 
-#include "adapters/api/client.hpp"
 #include "adapters/base/loop.hpp"
 #include "adapters/machine/layout.hpp"
 #include "adapters/process/child.hpp"
@@ -59,7 +58,6 @@ class AgentKeeper {
     Span backoff_;
     Timer timer_;
     Timer probe_timer_;
-    api::Client client_;
     Tasks tasks_;
 };
 

@@ -3,15 +3,13 @@
 #include <algorithm>
 #include <charconv>
 
-#include "adapters/api/client.hpp"
 #include "adapters/base/own_program.hpp"
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/config/owners_etcd.hpp"
 #include "adapters/etcd/url.hpp"
 #include "adapters/places/machine/generations.hpp"
-#include "adapters/status/ask.hpp"
-#include "adapters/status/status_json.hpp"
+#include "adapters/questions/agent_socket.hpp"
 #include "core/consensus/set_claim.hpp"
 #include "core/wire/consensus.hpp"
 
@@ -19,9 +17,9 @@ namespace quorate::servers {
 namespace {
 
 constexpr std::size_t door_threads = 4;
-// Questions have their own, so that a long one does not delay a status.
-constexpr std::size_t question_threads = 2;
-constexpr Span agent_patience = agent::request_patience + seconds(2);
+// Questions that may take long have their own, so that they do not delay a status.
+constexpr std::size_t question_threads = 2;  // for the volume
+constexpr std::size_t request_threads = 4;   // for the agent
 constexpr Span door_patience = minutes(1);
 // So a server is accepted for no longer than this after its certificate has expired.
 constexpr Span door_connection_age_max = minutes(10);
@@ -83,17 +81,9 @@ std::string closed_way_to(const std::string& address, const machine::Layout& lay
 Result<std::string> answer_command(const machine::Layout& layout, Ordinal self,
                                    const ServerOptions& options, const std::string& path,
                                    const std::string& body) {
-    if (path == ping_path) return std::string();
     if (path == try_ports_path) return closed_port_of(body, options);
     if (path == client_url_path) return advertised_client_url(layout, self);
-    api::Client agent(layout.socket(self));
-    if (path == status_path) return agent.status(agent::ask_deadline);
-    if (path == recovery_plan_path) return agent.recover_plan(agent::ask_deadline);
-    if (path == request_path) return agent.request_operation(body, agent_patience);
-    if (path == cancel_path) return agent.cancel_operation({number_in(body)}, agent_patience);
-    if (path != approve_path) return refused("this release does not know " + path, "");
-    QUORATE_TRY(agent.approve_recovery(body, agent_patience));
-    return std::string();
+    return refused("this release does not know " + path, "");
 }
 
 // What is not given comes from the cluster.
@@ -177,9 +167,11 @@ Door::Door(Loop& loop, machine::Layout layout, const LocalServer& server, Replic
       hooks_(std::move(hooks)),
       pem_(certificate_files(layout_, self_), peer::End::server),
       lines_({own_program(), "answer", "--dir", layout_.root(), "--replica",
-              std::to_string(self_.value)}),
+              std::to_string(self_.value)},
+             layout_.socket(self_)),
       silence_timer_(loop),
       question_tasks_(loop, question_threads),
+      request_tasks_(loop, request_threads),
       tasks_(loop, door_threads) {}
 
 Result<std::shared_ptr<ssl_ctx_st>> Door::tls() {
@@ -208,6 +200,7 @@ void Door::close() {
     port_.reset();
     socket_.reset();
     tasks_.stop();
+    request_tasks_.stop();
     silence_timer_.cancel();
     question_tasks_.stop();
     lines_.close_silent(Span{});
@@ -233,23 +226,29 @@ void Door::answer(const http::Call& call, const http::Respond& respond) {
             return respond({400, "this is no batch of that server"});
         return respond(packet_page({replication_.receive(*batch, std::string(call.address))}));
     }
-    if (call.path == question_path) return answer_question(*caller, call, respond);
+    const auto work = questions::work_of_agent(std::string(call.body));
+    if (call.path == question_path && !work) return answer_question(*caller, call, respond);
     // A removed server still has its certificate.
     if (const auto* state = replication_.state(); state && !state->servers.contains(*caller))
         return respond({403, "the calling server is not listed in this cluster"});
-    tasks_.run([this, respond, path = std::string(call.path), body = std::string(call.body)] {
-        const auto answer = answer_command(layout_, self_, options_, path, body);
+    Tasks& tasks = work > questions::Status::work ? request_tasks_ : tasks_;
+    tasks.run([this, respond, path = std::string(call.path), body = std::string(call.body)] {
+        const auto answer = path == question_path
+                                ? Result<std::string>(lines_.respond(body))
+                                : answer_command(layout_, self_, options_, path, body);
         return std::function<void()>([respond, page = page_of(answer)] { respond(page); });
     });
 }
 
-// A question can read all keys and delete set-aside data. So the caller must be listed also while
-// no majority has confirmed the list.
+// A question for the volume can read all keys and delete set-aside data. So the caller must be
+// listed also while no majority has confirmed the list.
 void Door::answer_question(Ordinal caller, const http::Call& call, const http::Respond& respond) {
     const auto state = replication_.view().state;
     if (!state) return respond({503, "that server is starting"});
     if (!state->servers.contains(caller))
         return respond({403, "the calling server is not listed in this cluster"});
+    // The asker waits only briefly for this one, so it must not wait for a thread.
+    if (call.body.empty()) return respond(page_of(std::string()));
     question_tasks_.run([this, respond, body = std::string(call.body)] {
         return std::function<void()>([this, respond, page = page_of(lines_.respond(body))] {
             respond(page);

@@ -54,6 +54,7 @@ class Door {
     questions::OpenLines lines_;
     Timer silence_timer_;
     Tasks question_tasks_;
+    Tasks request_tasks_;
     Tasks tasks_;
     std::unique_ptr<http::Server> port_;
     std::unique_ptr<http::Server> socket_;

@@ -43,7 +43,7 @@ class Help(WithPrograms):
         self.assertEqual(self.printed("quorate"), self.printed("quorate", "-h"))
 
     def test_internal_verbs_are_not_listed_and_still_have_help(self):
-        self.assertNotIn("relay", self.reference("quorate"))
+        self.assertNotIn("### answer", self.reference("quorate"))
         self.assertNotIn("prepare", self.printed("quorate", "restore", "--help"))
         self.assertIn("--job", self.printed("quorate", "restore", "prepare", "--help"))
 
@@ -61,7 +61,8 @@ class Help(WithPrograms):
                              (["restore", "pln"], "quorate restore plan"), (["help", "sclae"], "quorate scale"),
                              (["restore", "apply", "--aprove=1"], "--approve"), (["banana"], None), (["rely"], None),
                              (["status", "--banana"], None), (["sclae", "--help"], "quorate scale"),
-                             (["backup", "status"], "quorate status"), (["backup", "stop"], None)):
+                             (["backup", "status"], "quorate status"), (["backup", "stop"], None),
+                             (["relay"], "quorate answer")):
             done = self.attempt("quorate", *words)
             self.assertEqual((done.returncode, done.stderr.count("\n")), (2, 1), done.stderr)
             self.assertEqual(re.findall(r"you may mean ([^;]*)", done.stderr), [meant] if meant else [])
@@ -69,6 +70,7 @@ class Help(WithPrograms):
     def test_a_removed_option_names_its_successor(self):
         for words, successor in ((["restore", "plan", "--give-up", "users"], "--accept-loss"),
                                  (["recover", "apply", "--token", "1"], "--approve"),
+                                 (["status", "--own"], "--output"),
                                  (["adopt", "add", "--join-token", "1"], "--token")):
             done = self.attempt("quorate", *words)
             self.assertEqual((done.returncode, done.stderr.count("\n")), (2, 1), done.stderr)

@@ -12,6 +12,7 @@
 #include "adapters/pki/pki.hpp"
 #include "adapters/places/machine/setup.hpp"
 #include "adapters/process/etcd_binary.hpp"
+#include "adapters/questions/agent_socket.hpp"
 #include "adapters/questions/answerer.hpp"
 #include "adapters/questions/door_line.hpp"
 #include "adapters/questions/downloads.hpp"
@@ -48,8 +49,8 @@ Failure failure_in(const Result<T>& result) {
 // An HTTP server that passes POSTs on as a door does.
 class PlainDoor {
   public:
-    PlainDoor(std::vector<std::string> command, fs::path socket)
-        : lines_(std::move(command)), socket_(std::move(socket)) {
+    PlainDoor(std::vector<std::string> command, fs::path agent_socket, fs::path socket)
+        : lines_(std::move(command), std::move(agent_socket)), socket_(std::move(socket)) {
         const auto answer = [this](const http::Call& call) {
             return http::Page{200, lines_.respond(std::string(call.body))};
         };
@@ -133,6 +134,10 @@ struct Volume : testing::Test {
         return last;
     }
 
+    std::unique_ptr<AgentSocket> start_agent(AgentAnswers answers) const {
+        return must(AgentSocket::start(layout.socket(replica), std::move(answers)));
+    }
+
     const std::string state{"no \xff text\0\n", 11};
     test::TempDir dir;
     const machine::Layout layout{dir / "cluster"};
@@ -150,9 +155,10 @@ struct Questions : Volume, testing::WithParamInterface<Way> {
                 .journal = layout.journal(replica),
                 .etcd_log = layout.etcd_log(replica),
                 .pki = layout.pki(),
+                .agent_socket = layout.socket(replica),
                 .workplace = layout.root(),
                 .etcd = [] { return Result<std::string>(test::variable("QUORATE_ETCD")); }});
-        if (!door) door.emplace(command(), dir / "door");
+        if (!door) door.emplace(command(), layout.socket(replica), dir / "door");
         return std::make_unique<DoorLine>(std::bind_front(&PlainDoor::post, &*door));
     }
     template <class Asked>
@@ -293,9 +299,101 @@ TEST_P(Questions, RenewedCertificatesAreListedWithNewFingerprints) {
     EXPECT_NE(fingerprint(), before);
 }
 
+TEST_P(Questions, StatusIsThatOfTheAgent) {
+    agent::AgentStatus own;
+    own.self.ordinal = replica;
+    own.self.agent.emplace().etcd_pid = 4711;
+    const auto running = start_agent({.status = [&] { return own; }});
+    EXPECT_EQ(must(ask_once(Status{})).value().self.agent->etcd_pid, 4711);
+}
+
+TEST_P(Questions, AnAgentThatKnowsNothingYetHasNoStatus) {
+    const auto running = start_agent({.status = [] { return Status::Answer(); }});
+    EXPECT_FALSE(must(ask_once(Status{})));
+}
+
+TEST_P(Questions, AnAgentThatDoesNotRunIsUnavailable) {
+    EXPECT_EQ(failure_in(ask_once(Cancel{OperationId{1}})).kind, FailureKind::unavailable);
+}
+
+Operation rolling_restart() {
+    Operation operation;
+    operation.id = OperationId{0xfedc'ba98'7654'3210};
+    operation.title = "restart";
+    operation.what = Rollout{};
+    return operation;
+}
+
+TEST_P(Questions, ARequestArrivesAsItWasMade) {
+    const auto running = start_agent({.request = [](const Operation& got) {
+        return Result<std::string>(got == rolling_restart() ? "" : "it has changed");
+    }});
+    EXPECT_EQ(must(ask_once(Request{rolling_restart()})), "");
+}
+
+TEST_P(Questions, ARequestWithAnUnknownPartIsRefusedAsAWhole) {
+    struct OfALaterRelease final : Line {
+        Result<std::string> call(const std::string& request, Span work) override {
+            std::string later = request;
+            return line->call(later.insert(later.find("\"title\""), "\"gently\":true,"), work);
+        }
+        std::unique_ptr<Line> line;
+    } later;
+    later.line = open_line();
+    const auto running = start_agent({});
+    EXPECT_THAT(must(ask(later, Request{rolling_restart()})), HasSubstr("does not understand"));
+}
+
+TEST_P(Questions, ACancellationThatMayTakeEffectIsUnknown) {
+    const auto running = start_agent({.cancel = [](OperationId id) -> Result<std::string> {
+        if (id != rolling_restart().id) return "no such operation";
+        return unknown("the record does not have the request yet", "");
+    }});
+    EXPECT_EQ(must(ask_once(Cancel{OperationId{1}})), "no such operation");
+    EXPECT_EQ(failure_in(ask_once(Cancel{rolling_restart().id})).kind, FailureKind::unknown);
+}
+
+TEST_P(Questions, OnlyTheOfferedPlanIsApproved) {
+    agent::RecoveryOffer offer;
+    offer.plan.token = "good";
+    const auto approve = [](const std::string& token) -> Result<void> {
+        if (token == "good") return {};
+        return failure_of(FailureCause::too_early, "not yet");
+    };
+    const auto running = start_agent({.recovery_plan = [&] { return offer; }, .approve = approve});
+    EXPECT_TRUE(ask_once(Approve{must(ask_once(RecoveryPlan{})).plan.token}));
+    const Failure failure = failure_in(ask_once(Approve{"bad"}));
+    EXPECT_EQ(failure.kind, FailureKind::refused);
+    EXPECT_EQ(failure.cause, FailureCause::too_early);
+    EXPECT_EQ(failure.what, "not yet");
+}
+
+TEST_P(Questions, DecisionsAfterAnEventAreTheLaterOnes) {
+    const std::vector<Explained> recent{
+        {EventSeq{7}, at_second(7), "seen", {}, "waits", {}},
+        {EventSeq{9}, at_second(9), "seen", {"R01"}, "starts", {"#1 start etcd"}}};
+    const auto running = start_agent({.decisions = [&] { return recent; }});
+    EXPECT_THAT(must(ask_once(DecisionsAfter{EventSeq{7}})), ElementsAre(recent[1]));
+}
+
+TEST_F(Volume, ADoorAsksTheAgentInOnePostAndStartsNoProgram) {
+    const auto running = start_agent({.status = [] { return Status::Answer(); }});
+    OpenLines lines({"/nowhere/quorate"}, layout.socket(replica));
+    int posts = 0;
+    {
+        DoorLine line([&](const std::string& body, Span deadline) {
+            ++posts;
+            EXPECT_EQ(deadline, Status::work);
+            return lines.respond(body);
+        });
+        EXPECT_TRUE(ask(line, Status{}));
+    }
+    EXPECT_EQ(posts, 1);
+}
+
 TEST_F(Volume, ADoorAnswersARepeatedPostWithoutAskingAgain) {
     std::ofstream(layout.etcd_log(replica)) << "first\n";
-    OpenLines lines(command());
+    OpenLines lines(command(), layout.socket(replica));
     DoorLine line([&](const std::string& body, Span) -> Result<std::string> {
         if (lines.respond(body).empty()) return std::string();
         std::ofstream(layout.etcd_log(replica)) << "second\n";
@@ -306,7 +404,7 @@ TEST_F(Volume, ADoorAnswersARepeatedPostWithoutAskingAgain) {
 }
 
 TEST_F(Volume, ADoorEndsTheProgramOfAnAskerThatHasGone) {
-    OpenLines lines(command());
+    OpenLines lines(command(), layout.socket(replica));
     DoorLine line([&](const std::string& body, Span) { return lines.respond(body); });
     must(ask(line, SetAside{}));
     ASSERT_EQ(test::processes_about(layout.root()).size(), 1U);

@@ -8,7 +8,6 @@ usage: kubectl_on_one_machine.py QUORATE DIRECTORY KUBECTL-ARGUMENTS...
 
 import json
 import os
-import subprocess
 import sys
 from pathlib import Path
 
@@ -38,12 +37,6 @@ def execute(replica, command):
         (home / "received").write_bytes(sys.stdin.buffer.read())
         sys.exit("received")
     if command[0] == "answer":
-        os.execv(quorate, [quorate, *command, "--dir", directory])
-    if command[0] == "status":
-        answers = json.loads(subprocess.check_output([quorate, *command, "--dir", directory]))
-        print(json.dumps([one for one in answers if one["self"]["ordinal"] == replica]))
-        return
-    if command[0] == "relay":
         os.execv(quorate, [quorate, *command, "--dir", directory])
     sys.exit(f"{command[0]} is not supported")
 

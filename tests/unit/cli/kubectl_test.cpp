@@ -162,8 +162,7 @@ std::vector<PodReply> two_of_three() {
     std::vector<PodReply> replies;
     for (const std::uint32_t i : {0U, 1U}) {
         const std::string name = "db-" + std::to_string(i);
-        replies.push_back(
-            {{Ordinal{i}, name, running(name)}, agent::statuses_text({own_answer(i)})});
+        replies.push_back({{Ordinal{i}, name, running(name)}, own_answer(i)});
     }
     replies.push_back(
         {{Ordinal{2}, "db-2", nullptr}, unavailable("the pod does not exist", "db-2")});
@@ -188,7 +187,7 @@ TEST(KubectlStatus, AuthorityThatItsHolderGaveBackIsNotShown) {
     std::vector<PodReply> replies = two_of_three();
     agent::AgentStatus answer = own_answer(1);
     answer.view.authority.reset();
-    replies[1].output = agent::statuses_text({answer});
+    replies[1].status = answer;
     EXPECT_FALSE(picture_of(statefulset, replies, db).status.authority);
 }
 
@@ -196,7 +195,7 @@ TEST(KubectlStatus, ControlPlanesHaveAColumnWhereThereAreSome) {
     std::vector<PodReply> replies = two_of_three();
     agent::AgentStatus answer = own_answer(0);
     answer.self.agent->control_plane = {true, 7, 2, "exited unexpectedly, signal 9"};
-    replies[0].output = agent::statuses_text({answer});
+    replies[0].status = answer;
     // Kubernetes sorts the containers by name.
     Json& containers = replies[0].pod.object["status"]["containerStatuses"];
     containers.insert(containers.begin(), Json{{"name", "control-plane"}, {"restartCount", 9}});
@@ -241,7 +240,7 @@ TEST(KubectlStatus, TheNextStepIsACommandOfKubectl) {
     const NextStep step{"run", StepAction{ActionKind::plan_recovery}};
     answer.view.parked = {ParkedBy::space, {}, "the database is full", step};
     answer.view.diagnosis.findings = {{Topic::parked, {}, {}, "the database is full", "", step}};
-    replies[0].output = agent::statuses_text({answer});
+    replies[0].status = answer;
     const std::string text = render_findings(picture_of(statefulset, replies, db));
     EXPECT_NE(text.find("next step: run: kubectl quorate recover plan db --namespace prod\n"),
               std::string::npos)

@@ -169,7 +169,9 @@ TEST(Merge, ZeroDesiredIsPausedAndKeepsItsLineage) {
 }
 
 TEST(Merge, AnAgentThatKnowsNothingYetIsLeftOut) {
-    EXPECT_EQ(statuses_in("[{}, 7, " + status_text(answers(1)[0]) + "]").size(), 1U);
+    EXPECT_FALSE(agent::status_in(agent::status_text(std::nullopt)));
+    EXPECT_FALSE(agent::status_in("7"));
+    EXPECT_TRUE(agent::status_in(status_text(answers(1)[0])));
 }
 
 std::vector<AgentStatus> naming(std::uint32_t holder, const std::vector<std::uint32_t>& tellers) {
@@ -213,13 +215,12 @@ TEST(Await, TheNumberMustBeTheDesiredOne) {
 
 TEST(Ordered, TheNextMayStartWhenThisOneIsReadyOrCanGoNoFurtherAlone) {
     AgentStatus reported = answers(3)[0];
-    EXPECT_TRUE(next_may_start(status_text(reported)));
+    EXPECT_TRUE(next_may_start(reported));
     reported.self.ready = false;
-    EXPECT_FALSE(next_may_start(status_text(reported)));
+    EXPECT_FALSE(next_may_start(reported));
     reported.self.agent->awaits_peers = true;
-    EXPECT_TRUE(next_may_start(status_text(reported)));
-    EXPECT_FALSE(next_may_start("{}"));
-    EXPECT_FALSE(next_may_start("not JSON"));
+    EXPECT_TRUE(next_may_start(reported));
+    EXPECT_FALSE(next_may_start(std::nullopt));
 }
 
 TEST(Render, BeginsWithHowManyServeAndMayFail) {

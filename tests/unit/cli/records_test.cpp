@@ -27,7 +27,7 @@ class Records final : public journal::Source {
     std::vector<std::uint64_t> shown(std::size_t count, DecisionKinds which) const {
         const auto decisions = last_decisions(*this, count, which);
         std::vector<std::uint64_t> events;
-        for (const api::Explained& one : decisions.value())
+        for (const Explained& one : decisions.value())
             events.push_back(one.seq.value);
         return events;
     }

@@ -6,7 +6,6 @@
 #include <csignal>
 #include <iostream>
 
-#include "adapters/api/client.hpp"
 #include "adapters/base/password_file.hpp"
 #include "adapters/base/random.hpp"
 #include "adapters/clock/clock.hpp"
@@ -14,8 +13,8 @@
 #include "adapters/places/machine/supervisor.hpp"
 #include "adapters/places/server/directory.hpp"
 #include "adapters/process/etcd_binary.hpp"
+#include "adapters/questions/ask_status.hpp"
 #include "adapters/servers/calls.hpp"
-#include "adapters/status/ask.hpp"
 #include "adapters/status/status_json.hpp"
 #include "core/consensus/set_claim.hpp"
 #include "core/rules/adoption.hpp"
@@ -181,14 +180,9 @@ class MemberAdoption {
         return now;
     }
 
-    std::optional<agent::AgentStatus> ask_agent() const {
-        return agent::status_in(
-            api::Client(layout_.socket(self_)).status(agent::ask_deadline).value_or(""));
-    }
-
     // Empty: the agent may still bring its member to serve.
     std::string trouble_of_agent() const {
-        const auto status = ask_agent();
+        const auto status = agent::ask_status(layout_, self_);
         if (!status) return {};
         if (const auto& parked = status->view.parked; parked && parked->replica == self_)
             return parked->reason;
@@ -201,7 +195,7 @@ class MemberAdoption {
         if (facts_.own_serves) return true;
         if (servers::is_marked_as_removed(layout_)) return false;
         if (!etcd_) return true;
-        const auto status = ask_agent();
+        const auto status = agent::ask_status(layout_, self_);
         if (const auto parked = status ? status->view.parked : std::nullopt;
             parked && parked->replica == self_ &&
             (!cause_ || parked->next_step.is(ActionKind::undo_adoption)))

@@ -75,11 +75,8 @@ Picture picture_of(const Json& statefulset, const std::vector<PodReply>& replies
     picture.statefulset = statefulset;
     std::vector<agent::AgentStatus> answers;
     for (const PodReply& one : replies) {
-        auto own = agent::statuses_in(one.output.value_or(""));
-        picture.pods.push_back({one.pod, !one.output   ? one.output.error().what
-                                         : own.empty() ? "its response has an unknown format"
-                                                       : ""});
-        if (!own.empty()) answers.push_back(std::move(own.front()));
+        picture.pods.push_back({one.pod, one.status ? "" : one.status.error().what});
+        if (one.status) answers.push_back(*one.status);
     }
     const auto desired = statefulset.value("/spec/replicas"_json_pointer, std::uint32_t{1});
     agent::ClusterStatus& status = picture.status;

@@ -20,7 +20,7 @@ struct Picture {
     agent::ClusterStatus status;
 };
 
-// `replies`: for each replica, the output of `quorate status --own` in its pod.
+// `replies`: one for each replica.
 Picture picture_of(const Json& statefulset, const std::vector<PodReply>& replies,
                    const Spoken& spoken);
 

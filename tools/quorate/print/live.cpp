@@ -10,6 +10,7 @@
 #include "adapters/base/files.hpp"
 #include "adapters/base/loop.hpp"
 #include "adapters/clock/clock.hpp"
+#include "adapters/questions/agent_socket.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/accounts.hpp"
@@ -103,10 +104,8 @@ Live::~Live() {
     }
     ending_changed_.notify_all();
     drawer_.join();
-    for (auto& [ordinal, one] : streams_) {
-        one->client->stop_following();
+    for (auto& [ordinal, one] : streams_)
         one->thread.join();
-    }
     if (screen_) draw("");  // with the events since the last frame
 }
 
@@ -118,14 +117,18 @@ void Live::print_line(const std::string& line) {
 }
 
 void Live::follow(DecisionStream& self, Ordinal replica) {
-    // The reason for the end does not matter: draw_until_ended() connects again to agents that run.
-    (void)self.client->follow(self.last, [&](const api::Explained& decision) {
-        self.last = decision.seq;
-        if (decision.reason.empty()) return;
-        has_news_ = true;
-        const std::lock_guard lock(mutex_);
-        if (!screen_) put(render_line(decision, replica) + "\n");
-    });
+    questions::AgentLine line(layout_.socket(replica));
+    while (!ending_) {
+        const auto decisions = ask(line, questions::DecisionsAfter{self.last});
+        // The reason does not matter: draw_until_ended() asks again those agents that run.
+        if (!decisions) break;
+        for (const Explained& decision : *decisions) {
+            self.last = decision.seq;
+            has_news_ = true;
+            const std::lock_guard lock(mutex_);
+            if (!screen_) put(render_line(decision, replica) + "\n");
+        }
+    }
     self.over = true;
 }
 
@@ -140,7 +143,6 @@ void Live::follow_those_that_are_there() {
         }
         one = std::make_unique<DecisionStream>();
         one->last = last;
-        one->client = std::make_unique<api::Client>(layout_.socket(ordinal));
         one->thread = std::thread([this, self = one.get(), ordinal] { follow(*self, ordinal); });
     }
 }
@@ -179,7 +181,7 @@ void Live::draw_until_ended() {
         }
         lock.lock();
         if (screen_ && !ending_) draw(status);
-        ending_changed_.wait_for(lock, frame_period, [this] { return ending_; });
+        ending_changed_.wait_for(lock, frame_period, [this] { return ending_.load(); });
     }
 }
 

@@ -14,7 +14,6 @@
 #include <thread>
 #include <vector>
 
-#include "adapters/api/client.hpp"
 #include "adapters/machine/layout.hpp"
 #include "tools/quorate/print/live_frame.hpp"
 #include "tools/quorate/print/status_text.hpp"
@@ -59,7 +58,6 @@ class Live {
 
   private:
     struct DecisionStream {
-        std::unique_ptr<api::Client> client;
         std::thread thread;
         EventSeq last;  // shown
         std::atomic<bool> over = false;
@@ -77,7 +75,7 @@ class Live {
     bool colour_ = false;
     std::mutex mutex_;
     std::condition_variable ending_changed_;
-    bool ending_ = false;
+    std::atomic<bool> ending_ = false;
     std::vector<LiveEvent> own_events_;  // of print_line()
     std::atomic<bool> has_news_ = false;
     std::atomic<bool> is_stopping_ = false;

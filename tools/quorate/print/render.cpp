@@ -49,13 +49,13 @@ std::string render_time(Instant at) {
     return text;
 }
 
-std::string render_line(const api::Explained& decision, Ordinal replica) {
+std::string render_line(const Explained& decision, Ordinal replica) {
     return render_time(decision.at) + " replica " + std::to_string(replica.value) + " #" +
            std::to_string(decision.seq.value) + "  " +
            (decision.reason.empty() ? decision.observation : decision.reason);
 }
 
-std::string render_whole(const api::Explained& decision, Ordinal replica, std::size_t columns) {
+std::string render_whole(const Explained& decision, Ordinal replica, std::size_t columns) {
     std::string text =
         render_time(decision.at) + " replica " + std::to_string(replica.value) +
         (decision.seq == EventSeq{} ? "" : " event " + std::to_string(decision.seq.value)) + "\n";
@@ -73,7 +73,7 @@ std::string render_whole(const api::Explained& decision, Ordinal replica, std::s
     return text;
 }
 
-Json as_json(const api::Explained& decision, Ordinal replica) {
+Json as_json(const Explained& decision, Ordinal replica) {
     return {{"replica", replica.value},     {"event", decision.seq.value},
             {"at_us", decision.at.us},      {"observation", decision.observation},
             {"rules", decision.rules},      {"reason", decision.reason},

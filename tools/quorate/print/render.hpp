@@ -5,18 +5,18 @@
 #include <string>
 #include <vector>
 
-#include "adapters/api/explained.hpp"
 #include "adapters/base/wording.hpp"
+#include "adapters/status/explained.hpp"
 
 namespace quorate::cli {
 
 // "14:03:07.120 replica 1 #412 R12: volume is set aside ...": one line.
-std::string render_line(const api::Explained& decision, Ordinal replica);
+std::string render_line(const Explained& decision, Ordinal replica);
 
 // The whole decision, on several lines, for `explain`. Its reason is wrapped at `columns`.
-std::string render_whole(const api::Explained& decision, Ordinal replica, std::size_t columns);
+std::string render_whole(const Explained& decision, Ordinal replica, std::size_t columns);
 
-nlohmann::json as_json(const api::Explained& decision, Ordinal replica);
+nlohmann::json as_json(const Explained& decision, Ordinal replica);
 
 // Columns with two spaces between them.
 std::string render_table(const std::vector<std::vector<std::string>>& rows);

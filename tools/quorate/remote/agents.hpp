@@ -5,9 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "adapters/api/client.hpp"
 #include "adapters/machine/layout.hpp"
-#include "adapters/status/ask.hpp"
+#include "adapters/questions/ask_status.hpp"
 #include "adapters/status/status_json.hpp"
 #include "core/base/limits.hpp"
 
@@ -20,8 +19,6 @@ using agent::MemberReport;
 using agent::ask_deadline;
 using agent::ask_status;
 using agent::reachable;
-
-inline constexpr Span request_deadline = agent::request_patience + seconds(5);
 
 // The status of the whole cluster on this machine, merged from all answers.
 ClusterStatus cluster_status(const machine::Layout& layout);

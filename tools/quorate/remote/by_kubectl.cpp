@@ -4,9 +4,6 @@
 #include <ctime>
 #include <iostream>
 
-#include "adapters/base/cause_names.hpp"
-#include "adapters/json/field.hpp"
-#include "adapters/json/text.hpp"
 #include "tools/quorate/checkup/growth.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/kubernetes/backup_store.hpp"
@@ -21,8 +18,7 @@ namespace {
 
 kubectl::Picture whole_picture(const kubectl::Cluster& cluster) {
     kubectl::Picture seen =
-        picture_of(cluster.statefulset(), cluster.exec_everywhere({"quorate", "status", "--own"}),
-                   cluster.spoken());
+        picture_of(cluster.statefulset(), cluster.ask_agents(), cluster.spoken());
     add_causes(cluster, seen);
     add_pod_rollout(cluster, seen);
     return seen;
@@ -80,39 +76,6 @@ Result<void> KubectlRemote::print_status(const OutputFormat& format) {
     // A paused cluster has no pods.
     if (seen.pods.empty() || std::ranges::any_of(seen.pods, answers)) return {};
     return already_printed(FailureCause::unreachable);
-}
-
-Result<std::string> KubectlRemote::relay(Ordinal agent, const char* option,
-                                         const std::string& value) const {
-    return cluster_.exec(
-        cluster_.pod(agent),
-        {"quorate", "relay", "--replica", std::to_string(agent.value), option, value}, -1,
-        request_deadline);
-}
-
-Result<std::string> KubectlRemote::request(Ordinal agent, const std::string& operation) const {
-    return relay(agent, "--request", operation);
-}
-
-Result<std::string> KubectlRemote::cancel(Ordinal agent, OperationId operation) const {
-    return relay(agent, "--cancel", std::to_string(operation.value));
-}
-
-Result<std::string> KubectlRemote::recovery_plan(Ordinal agent) const {
-    const kubectl::Pod pod = cluster_.pod(agent);
-    const kubectl::Words words{"quorate", "relay", "--replica", std::to_string(agent.value),
-                               "--plan"};
-    const nlohmann::json reply = json_in(QUORATE_TRY(cluster_.exec(pod, words)));
-    if (!reply.contains("refusal")) return text_field(reply, "/plan");
-    return failure_of(cause_named(text_field(reply, "/cause")), text_field(reply, "/refusal"),
-                      pod.name);
-}
-
-// The command in the pod must not wait: the call would time out first.
-Result<void> KubectlRemote::approve_recovery(Ordinal agent, const std::string& token) const {
-    QUORATE_TRY(cluster_.exec(cluster_.pod(agent), {"quorate", "recover", "apply", "--approve",
-                                                    token, "--timeout", "0s"}));
-    return {};
 }
 
 // To find the leader would cost a call for each pod.

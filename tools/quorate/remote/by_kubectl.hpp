@@ -18,10 +18,6 @@ class KubectlRemote final : public Remote {
     Span polling_pause(Span waited) const override;
     Result<ClusterStatus> status() override;
     Result<void> print_status(const OutputFormat& format) override;
-    Result<std::string> request(Ordinal agent, const std::string& operation) const override;
-    Result<std::string> cancel(Ordinal agent, OperationId operation) const override;
-    Result<std::string> recovery_plan(Ordinal agent) const override;
-    Result<void> approve_recovery(Ordinal agent, const std::string& token) const override;
     Result<ServingMember> member(MemberChoice choice) override;
     std::string causes_outside() const override;
     Result<std::unique_ptr<questions::Line>> line_to(Ordinal replica) const override;
@@ -32,8 +28,6 @@ class KubectlRemote final : public Remote {
     FailureCause cause_of_unconfirmed_request() const override { return FailureCause::other; }
 
   private:
-    Result<std::string> relay(Ordinal agent, const char* option, const std::string& value) const;
-
     kubectl::Cluster cluster_;
     std::optional<Scratch> client_keys_;  // of member()
 };

@@ -14,6 +14,7 @@
 #include "adapters/json/field.hpp"
 #include "adapters/json/text.hpp"
 #include "adapters/questions/program_line.hpp"
+#include "adapters/questions/questions.hpp"
 #include "core/base/limits.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/kubernetes/unfinished_change.hpp"
@@ -276,13 +277,9 @@ Words Cluster::exec_words(const Pod& pod, const Words& command, bool reads) cons
     return words;
 }
 
-Result<std::string> Cluster::exec(const Pod& pod, const Words& command, int out,
-                                  std::optional<Span> deadline) const {
+Result<std::string> Cluster::exec(const Pod& pod, const Words& command, int out) const {
     QUORATE_TRY(check_runs_quorate(pod));
-    Words words = exec_words(pod, command, false);
-    words.insert(words.begin(), kubectl_.begin(), kubectl_.end());
-    return output_of(kubectl::run({.command = words, .out = out}, deadline.value_or(timeout_)),
-                     pod.name);
+    return output_of(run(exec_words(pod, command, false), {}, out), pod.name);
 }
 
 Result<std::unique_ptr<questions::Line>> Cluster::line_to(const Pod& pod) const {
@@ -356,12 +353,19 @@ Result<Json> Cluster::scale(const Json& statefulset, std::uint32_t replicas,
     return tl::unexpected(text.error());
 }
 
-std::vector<PodReply> Cluster::exec_everywhere(const Words& command) const {
+std::vector<PodReply> Cluster::ask_agents() const {
+    const auto status_of = [this](const Pod& pod) -> Result<agent::AgentStatus> {
+        const auto line = QUORATE_TRY(line_to(pod));
+        auto status = ask(*line, questions::Status{});
+        if (!status)
+            return from_cluster(Failure{status.error().kind, status.error().what, pod.name});
+        if (!*status) return no_answer("its agent is starting", pod);
+        return std::move(**status);
+    };
     // In parallel: nodes that hang delay this by one deadline, not by one each.
-    std::vector<std::future<Result<std::string>>> asked;
+    std::vector<std::future<Result<agent::AgentStatus>>> asked;
     for (const Pod& pod : pods_)
-        asked.push_back(
-            std::async(std::launch::async, [this, &pod, &command] { return exec(pod, command); }));
+        asked.push_back(std::async(std::launch::async, status_of, std::cref(pod)));
     std::vector<PodReply> replies;
     for (std::size_t i = 0; i < pods_.size(); ++i)
         replies.push_back({pods_[i], asked[i].get()});

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "adapters/questions/line.hpp"
+#include "adapters/status/agent_status.hpp"
 #include "core/base/ids.hpp"
 #include "tools/cli/command_line.hpp"
 #include "tools/quorate/remote/child.hpp"
@@ -41,10 +42,10 @@ struct Pod {
     Json object;  // null: there is none
 };
 
-// The output of the program in one pod, or why there is none.
+// The status of the agent in one pod, or why there is none.
 struct PodReply {
     Pod pod;
-    Result<std::string> output;
+    Result<agent::AgentStatus> status;
 };
 
 class Cluster {
@@ -71,9 +72,8 @@ class Cluster {
     Result<Json> get(Words words) const;
     Result<std::string> kubectl(Words words, const std::string& input = {}) const;
     // Runs a program of the image in the agent's container. Its stdout goes to `out`, if that is
-    // given. `deadline`: instead of the timeout of each call.
-    Result<std::string> exec(const Pod& pod, const Words& command, int out = -1,
-                             std::optional<Span> deadline = {}) const;
+    // given.
+    Result<std::string> exec(const Pod& pod, const Words& command, int out = -1) const;
     // To `quorate answer` in the agent's container.
     Result<std::unique_ptr<questions::Line>> line_to(const Pod& pod) const;
     // Becomes the `kubectl exec` of it, which passes on all output and the exit code. Returns only
@@ -91,8 +91,8 @@ class Cluster {
     // changed since `statefulset` was read. Returns the StatefulSet as it is then.
     Result<Json> scale(const Json& statefulset, std::uint32_t replicas,
                        const Json& annotations) const;
-    // The same in all pods in parallel. A pod that cannot be asked has the reason instead.
-    std::vector<PodReply> exec_everywhere(const Words& command) const;
+    // The agents of all pods, in parallel.
+    std::vector<PodReply> ask_agents() const;
     // Reads the objects again. Null: there is no such object.
     Result<Json> statefulset_now() const;
     Result<std::vector<Pod>> pods_now() const;

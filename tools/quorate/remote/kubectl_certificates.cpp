@@ -31,11 +31,8 @@ class CaSecret final : public CaStore {
     }
     Result<agent::MemberReports> ask_agents() const override {
         agent::MemberReports agents;
-        for (const auto& reply : cluster_.exec_everywhere({"quorate", "status", "--own"})) {
-            const std::string text = QUORATE_TRY(reply.output);
-            for (const AgentStatus& answer : agent::statuses_in(text))
-                agents.push_back(answer.self);
-        }
+        for (const kubectl::PodReply& reply : cluster_.ask_agents())
+            agents.push_back(QUORATE_TRY(reply.status).self);
         return agents;
     }
     std::string for_clients() const override {

@@ -25,22 +25,6 @@
 namespace quorate::cli {
 namespace {
 
-constexpr Span approve_deadline = seconds(10);
-// A remote caller has a deadline of its own. With a short one here, a slow agent would look silent
-// to it.
-constexpr Span own_status_deadline = seconds(10);
-
-// Prints the answers of the agents here as a list. kubectl quorate merges those of several pods.
-Result<void> print_own_status(const machine::Layout& layout) {
-    const std::vector<AgentStatus> answers = ask_status(layout, own_status_deadline);
-    if (answers.empty())
-        return failure_of(FailureCause::unreachable,
-                          layout.root().string() +
-                              ": no agent answers; the agents may be busy or still starting");
-    std::cout << statuses_text(answers) << std::endl;
-    return {};
-}
-
 Result<void> show_live_view(LocalRemote& remote) {
     Loop loop;
     Signals signals(loop, {SIGINT, SIGTERM, SIGHUP});
@@ -68,15 +52,11 @@ class DirectoryLocator final : public Locator {
     void add_format(const Verb& verb, OutputFormat& format, Formats formats) const override {
         if (formats == Formats::of_status)
             verb.add_flag("-v,--verbose", format.is_verbose, "also show ids and the last decision");
-        if (formats == Formats::of_status)
-            verb.add_flag(
-                "--own", format.own_status,
-                "print each local agent's own status as JSON, without querying other agents");
         format.name = "text";
         add_output(verb, format.name);
         if (formats == Formats::of_status)
             verb.add_flag("-w,--watch", format.is_live, "show the live view until Ctrl-C")
-                .excludes({"--output", "--own", "--verbose"});
+                .excludes({"--output", "--verbose"});
     }
 
     std::string directory() const override { return dir_; }
@@ -116,7 +96,6 @@ Span LocalRemote::polling_pause(Span waited) const {
 }
 
 Result<void> LocalRemote::print_status(const OutputFormat& format) {
-    if (format.own_status) return print_own_status(layout_);
     const auto seen = QUORATE_TRY(status());
     if (format.is_live) return show_live_view(*this);
     const auto migration = unfinished_migration(layout_);
@@ -137,23 +116,6 @@ std::string LocalRemote::command_to_cancel_migration() const {
     if (!migration || migration->go_back.empty()) return "";
     return migration->go_back +
            (migration->server.empty() ? "" : ", on server " + migration->server);
-}
-
-Result<std::string> LocalRemote::request(Ordinal agent, const std::string& operation) const {
-    return api::Client(layout_.socket(agent)).request_operation(operation, request_deadline);
-}
-
-Result<std::string> LocalRemote::cancel(Ordinal agent, OperationId operation) const {
-    return api::Client(layout_.socket(agent)).cancel_operation(operation, request_deadline);
-}
-
-Result<std::string> LocalRemote::recovery_plan(Ordinal agent) const {
-    return api::Client(layout_.socket(agent)).recover_plan(ask_deadline);
-}
-
-Result<void> LocalRemote::approve_recovery(Ordinal agent, const std::string& token) const {
-    QUORATE_TRY(api::Client(layout_.socket(agent)).approve_recovery(token, approve_deadline));
-    return {};
 }
 
 Result<std::unique_ptr<questions::Line>> LocalRemote::line_to(Ordinal replica) const {

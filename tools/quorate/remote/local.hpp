@@ -24,10 +24,6 @@ class LocalRemote : public Remote {
     Span polling_pause(Span waited) const final;
     Result<void> print_status(const OutputFormat& format) final;
     std::string command_to_cancel_migration() const final;
-    Result<std::string> request(Ordinal agent, const std::string& operation) const override;
-    Result<std::string> cancel(Ordinal agent, OperationId operation) const override;
-    Result<std::string> recovery_plan(Ordinal agent) const override;
-    Result<void> approve_recovery(Ordinal agent, const std::string& token) const override;
     Result<std::unique_ptr<questions::Line>> line_to(Ordinal replica) const override;
 
   private:

@@ -71,6 +71,7 @@ questions::ReplicaFiles MachineRemote::files_of(Ordinal replica) const {
             .journal = layout().journal(replica),
             .etcd_log = layout().etcd_log(replica),
             .pki = layout().pki(),
+            .agent_socket = layout().socket(replica),
             .workplace = layout().root(),
             // Replica 0 gets the data of a migration.
             .migration = replica == Ordinal{0} ? migration_folder() : "",

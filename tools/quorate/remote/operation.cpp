@@ -127,10 +127,9 @@ Result<void> run_operation(Remote& target, const Operation& request, Span timeou
 }
 
 Result<void> request_operation(Remote& target, const Operation& request) {
-    const std::string text = agent::request_text(request);
-    QUORATE_TRY(from_cluster(agent::request_in(text)));
+    QUORATE_TRY(from_cluster(agent::request_in(agent::request_text(request))));
     return submit_to_an_agent(
-        target, [&](Ordinal agent) { return target.request(agent, text); },
+        target, [&](Ordinal agent) { return target.ask(agent, questions::Request{request}); },
         [&](const OperationReport& report) { return report.operation.id == request.id; });
 }
 
@@ -212,7 +211,7 @@ Result<std::optional<Operation>> last_operation(Remote& target) {
 
 Result<void> cancel_operation(Remote& target, OperationId id) {
     return submit_to_an_agent(
-        target, [&](Ordinal agent) { return target.cancel(agent, id); },
+        target, [&](Ordinal agent) { return target.ask(agent, questions::Cancel{id}); },
         [&](const OperationReport& report) {
             return report.operation.id == id && report.operation.stage >= OperationStage::reverting;
         });

@@ -43,6 +43,7 @@ questions::ReplicaFiles PodRemote::files_of(Ordinal replica) const {
             .journal = kube::pod_journal_dir,
             .etcd_log = kube::pod_etcd_log,
             .pki = kube::pod_pki_dir,
+            .agent_socket = layout().socket(replica),
             // The volume is the only place in a pod that has room for a database.
             .workplace = disk::workplace(volume),
             .migration = migration_folder(),

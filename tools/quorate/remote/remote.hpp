@@ -1,8 +1,8 @@
 // A cluster as a command sees it, wherever it runs: on this machine (machine.hpp), around this pod
 // (pod.hpp), or behind kubectl (by_kubectl.hpp). A verb that is written against a Remote works in
-// all of them. It reads the volume of a replica with ask() (adapters/questions/questions.hpp). What
-// only some verbs need is in parts of its own: certificates.hpp, restores.hpp and
-// tools/quorate/clients/clients.hpp.
+// all of them. It asks the agent or the volume of a replica with ask()
+// (adapters/questions/questions.hpp). What only some verbs need is in parts of its own:
+// certificates.hpp, restores.hpp and tools/quorate/clients/clients.hpp.
 //
 //     const auto target = QUORATE_TRY(find_remote(arguments, Needs::agents));
 //     const ClusterStatus status = QUORATE_TRY(target->status());
@@ -44,8 +44,7 @@ enum class MemberChoice {
 };
 
 struct OutputFormat {
-    std::string name;         // "json", "yaml", "wide"; "text" or empty: for people
-    bool own_status = false;  // status --own
+    std::string name;  // "json", "yaml", "wide"; "text" or empty: for people
     bool is_verbose = false;
     bool is_live = false;  // status --watch
 };
@@ -66,6 +65,9 @@ class Remote {
     virtual Result<void> check_running() const { return {}; }
     // Refused: files that this user writes would lock the cluster's owner out.
     virtual Result<void> check_owner() const { return {}; }
+    // Refused: something else must be mended before agents can rebuild the cluster. Several threads
+    // may call.
+    virtual Result<void> check_may_rebuild() const { return {}; }
     // How long to pause between two questions, after having waited for this long.
     virtual Span polling_pause(Span waited) const = 0;
     // A folder of the cluster on this machine with room for a database. nullopt: it has none.
@@ -88,14 +90,6 @@ class Remote {
         const auto line = QUORATE_TRY(line_to(replica));
         return questions::ask(*line, question);
     }
-
-    // Hands a request (adapters/status/status_json.hpp) or a cancellation to one agent. Returns its
-    // refusal; empty: the record has it.
-    virtual Result<std::string> request(Ordinal agent, const std::string& operation) const = 0;
-    virtual Result<std::string> cancel(Ordinal agent, OperationId operation) const = 0;
-    // The agent's plan for a rebuild, as agent::offer_in() reads it. Refused: it has none.
-    virtual Result<std::string> recovery_plan(Ordinal agent) const = 0;
-    virtual Result<void> approve_recovery(Ordinal agent, const std::string& token) const = 0;
 
     // A client of a member that serves. It must not outlive this object. Refused: none serves.
     // Unavailable: that is not known.

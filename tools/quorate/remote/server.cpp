@@ -239,16 +239,13 @@ Result<std::string> ServerRemote::post(Ordinal replica, std::string_view path, s
 
 std::vector<AgentStatus> ServerRemote::ask_agents() {
     const auto view = servers::ask_view(layout());
-    const auto ask = [&](Ordinal replica) -> Result<std::string> {
-        if (is_here(replica)) return api::Client(layout().socket(replica)).status(ask_deadline);
-        // The other side of a split has another cluster by now.
-        if (view && !view->split_from.empty()) return unavailable("is not asked", "");
-        return post(replica, servers::status_path, "", ask_deadline);
-    };
+    std::vector<Replica> asked = replicas();
+    // The other side of a split has another cluster by now.
+    if (view && !view->split_from.empty())
+        std::erase_if(asked, [&](const Replica& one) { return !is_here(one.ordinal); });
     std::vector<AgentStatus> answers;
-    for (const auto& [replica, answer] : ask_each<std::string>(replicas(), ask))
-        if (auto status = agent::status_in(answer.value_or("")))
-            answers.push_back(std::move(*status));
+    for (auto& [replica, answer] : ask_each(*this, asked, questions::Status{}))
+        if (answer && *answer) answers.push_back(std::move(**answer));
     return answers;
 }
 
@@ -320,17 +317,7 @@ std::optional<std::string> ServerRemote::refusal_of_give_up(const std::vector<Or
     return describe_doubt(view, refusal->server, untrusted.at(refusal->server)) + still_runs;
 }
 
-Result<std::string> ServerRemote::request(Ordinal agent, const std::string& operation) const {
-    if (is_here(agent)) return MachineRemote::request(agent, operation);
-    return post(agent, servers::request_path, operation, request_deadline);
-}
-
-Result<std::string> ServerRemote::cancel(Ordinal agent, OperationId operation) const {
-    if (is_here(agent)) return MachineRemote::cancel(agent, operation);
-    return post(agent, servers::cancel_path, std::to_string(operation.value), request_deadline);
-}
-
-Result<std::string> ServerRemote::recovery_plan(Ordinal agent) const {
+Result<void> ServerRemote::check_may_rebuild() const {
     if (const auto view = servers::ask_view(layout()); view && problem_of_servers(*view, {}, {})) {
         // Other threads may be using the doors of this object.
         ServerRemote caller(layout());
@@ -338,21 +325,11 @@ Result<std::string> ServerRemote::recovery_plan(Ordinal agent) const {
         const Finding problem = *problem_of_servers(*view, seen.members, caller.doubts());
         return refused(problem.what + "; " + spell(prompt(), problem.next_step), "");
     }
-    if (is_here(agent)) return MachineRemote::recovery_plan(agent);
-    return post(agent, servers::recovery_plan_path, "", ask_deadline * 2);
-}
-
-Result<void> ServerRemote::approve_recovery(Ordinal agent, const std::string& token) const {
-    if (is_here(agent)) return MachineRemote::approve_recovery(agent, token);
-    QUORATE_TRY(post(agent, servers::approve_path, token, ask_deadline * 2));
     return {};
 }
 
 Result<std::unique_ptr<questions::Line>> ServerRemote::line_to(Ordinal replica) const {
     if (is_here(replica)) return MachineRemote::line_to(replica);
-    // This finds out soon that a server is off.
-    QUORATE_TRY(
-        with_cause(FailureCause::unreachable, post(replica, servers::ping_path, "", ask_deadline)));
     // A door refuses only a path that it does not know.
     return std::make_unique<questions::DoorLine>([this, replica](std::string body, Span deadline) {
         return with_cause_by_kind(FailureCause::unsupported, FailureCause::unreachable,

@@ -24,10 +24,7 @@ class ServerRemote final : public MachineRemote {
     std::vector<Replica> replicas() const override;
     std::string how_to_reach_others() const override;
     Result<ClusterStatus> status() override;
-    Result<std::string> request(Ordinal agent, const std::string& operation) const override;
-    Result<std::string> cancel(Ordinal agent, OperationId operation) const override;
-    Result<std::string> recovery_plan(Ordinal agent) const override;
-    Result<void> approve_recovery(Ordinal agent, const std::string& token) const override;
+    Result<void> check_may_rebuild() const override;
     Result<std::unique_ptr<questions::Line>> line_to(Ordinal replica) const override;
 
     // Calls the other servers, and says why those of `lost` must not be given up, with the next

@@ -1,4 +1,4 @@
-// quorate answer: answers the questions on its standard input from the volume of one replica
+// quorate answer: answers the questions on its standard input for one replica
 // (adapters/questions/line.hpp). kubectl quorate runs it in a pod, and a server behind its door.
 #include <iostream>
 
@@ -28,9 +28,9 @@ questions::ReplicaFiles files_to_answer_from(const AnswerArguments& arguments) {
 void add_answer(const Verb& program) {
     auto arguments = std::make_shared<AnswerArguments>();
     const Verb verb =
-        program.add_verb("answer", "answers the questions of another machine about a volume");
+        program.add_verb("answer", "answers the questions of another machine about a replica");
     verb.add_option("--dir", arguments->dir, "directory of the cluster; default: this is a pod");
-    verb.add_option("--replica", arguments->replica, "the replica that has the volume")
+    verb.add_option("--replica", arguments->replica, "the replica that is asked")
         .in_range(0U, limits::replicas_max - 1)
         .required();
     verb.runs([arguments] {

@@ -35,7 +35,7 @@ Result<void> list_records(const JournalArguments& arguments) {
     const auto source = QUORATE_TRY(questions::open_source(arguments.path));
     const Ordinal replica = questions::replica_of(*source).value_or(Ordinal{});
     const EventSeq from = std::max(EventSeq{arguments.from}, source->first());
-    auto read = questions::for_each_record(*source, from, [&](const api::Explained& record) {
+    auto read = questions::for_each_record(*source, from, [&](const Explained& record) {
         std::cout << render_line(record, replica) << "\n";
     });
     std::cout << std::flush;

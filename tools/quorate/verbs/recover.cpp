@@ -29,21 +29,30 @@ struct RecoverArguments : SalvageArguments {
     Duration patience = "60s";
 };
 
-bool finds_no_survivor(const Reply<std::string>& reply) {
+using PlanReply = Reply<agent::RecoveryOffer>;
+
+Result<agent::RecoveryOffer> ask_plan(const Remote& target, Ordinal agent) {
+    QUORATE_TRY(target.check_may_rebuild());
+    auto offer = QUORATE_TRY(target.ask(agent, questions::RecoveryPlan{}));
+    if (offer.plan.survivors.empty()) return unknown("its plan cannot be read", "");
+    return offer;
+}
+
+bool finds_no_survivor(const PlanReply& reply) {
     return !reply.answer && reply.answer.error().cause == FailureCause::no_survivor;
 }
 
 // The quorum does not count as lost yet, or the other replicas still have time to report.
-bool is_too_early(const Reply<std::string>& reply) {
+bool is_too_early(const PlanReply& reply) {
     return !reply.answer && reply.answer.error().cause == FailureCause::too_early;
 }
 
-std::vector<Reply<std::string>> await_plans(Remote& target, Span timeout) {
-    std::vector<Reply<std::string>> replies;
+std::vector<PlanReply> await_plans(Remote& target, Span timeout) {
+    std::vector<PlanReply> replies;
     bool has_said_so = false;
     Polling(target, timeout).until([&] {
-        replies = ask_each<std::string>(target.replicas(),
-                                        [&](Ordinal agent) { return target.recovery_plan(agent); });
+        replies = ask_each<agent::RecoveryOffer>(
+            target.replicas(), [&](Ordinal agent) { return ask_plan(target, agent); });
         if (timeout == Span{} || any_answered(replies) ||
             std::ranges::none_of(replies, is_too_early))
             return true;
@@ -84,13 +93,11 @@ void add_other_volumes(agent::RecoveryOffer& offer, const ClusterStatus& status)
     }
 }
 
-std::optional<Span> no_contact_for(const std::vector<Reply<std::string>>& replies,
+std::optional<Span> no_contact_for(const std::vector<PlanReply>& replies,
                                    const RecoveryPlan& plan) {
-    for (const auto& reply : replies) {
-        const auto offer = agent::offer_in(reply.answer.value_or(""));
+    for (const auto& [replica, offer] : replies)
         if (offer && offer->plan.token == plan.token && offer->no_contact_for)
             return offer->no_contact_for;
-    }
     return std::nullopt;
 }
 
@@ -154,7 +161,7 @@ Result<void> plan(const RecoverArguments& arguments) {
     const auto replies = await_plans(*target, arguments.patience);
     const ClusterStatus status = target->status().value_or(ClusterStatus());
     for (const auto& one : replies) {
-        auto offer = agent::offer_in(one.answer.value_or(""));
+        auto offer = one.answer;
         if (!offer) continue;
         // An agent that is cut off makes a plan although the other members serve.
         for (const MemberReport& member : status.members)
@@ -170,8 +177,6 @@ Result<void> plan(const RecoverArguments& arguments) {
                   << std::flush;
         return {};
     }
-    if (any_answered(replies))
-        return failure_of(FailureCause::other, "the agent's plan cannot be read");
     if (std::ranges::any_of(replies, finds_no_survivor)) {
         if (target->how_to_reach_others().empty()) return print_salvage_plan(*target, arguments);
         return failure_of(
@@ -188,9 +193,7 @@ Result<void> plan(const RecoverArguments& arguments) {
 Result<void> apply(const RecoverArguments& arguments) {
     if (is_salvage_token(arguments.token)) return apply_salvage(arguments);
     const auto target = QUORATE_TRY(find_remote(arguments, Needs::agents));
-    const auto replies = ask_each<void>(target->replicas(), [&](Ordinal agent) {
-        return target->approve_recovery(agent, arguments.token);
-    });
+    const auto replies = ask_each(*target, target->replicas(), questions::Approve{arguments.token});
     if (!any_answered(replies)) return no_agent_did(*target, replies);
     std::cout << "approved; " << target->command("wait", " --for steady")
               << " waits for the rebuild to finish" << std::endl;

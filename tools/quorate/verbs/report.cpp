@@ -32,7 +32,7 @@ struct ReportArguments {
 
 struct ReportSources {
     Accounts accounts;
-    std::vector<api::Explained> migration;  // its steps, which have a journal of their own
+    std::vector<Explained> migration;  // its steps, which have a journal of their own
 };
 
 // The journals of a cluster's directory, the exports in a directory, or else the path itself.
@@ -90,8 +90,8 @@ Result<void> fail_without_events(const Accounts& accounts) {
                           (accounts.notes.empty() ? "" : ". " + accounts.notes.front()));
 }
 
-void add_migration_steps(const std::vector<api::Explained>& steps, incident::Incident& into) {
-    for (const api::Explained& step : steps)
+void add_migration_steps(const std::vector<Explained>& steps, incident::Incident& into) {
+    for (const Explained& step : steps)
         if (step.at >= into.from && !step.reason.empty())
             into.entries.push_back({step.at,
                                     Ordinal{0},

@@ -71,7 +71,6 @@ inline constexpr const char* set_with_helm =
 void add_run(const Verb& program);
 void add_control_plane(const Verb& program);
 void add_delete_stuck_pods(const Verb& program);
-void add_relay(const Verb& program, NewLocator new_locator);
 void add_answer(const Verb& program);
 void add_restore_receive(const Verb& restore);
 

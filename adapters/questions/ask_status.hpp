@@ -1,22 +1,25 @@
 // Asks the agents of a directory for their status, over their sockets.
 #pragma once
 
-#include <string>
+#include <optional>
 #include <vector>
 #include "adapters/machine/layout.hpp"
-#include "adapters/status/agent_status.hpp"
+#include "adapters/questions/questions.hpp"
 
 namespace quorate::agent {
 
-inline constexpr Span ask_deadline = seconds(2);
+inline constexpr Span ask_deadline = questions::Status::work;
+
+// nullopt: the agent does not answer, or knows nothing yet.
+std::optional<AgentStatus> ask_status(const machine::Layout& layout, Ordinal replica);
 
 // The status of every agent that has a socket here and answers. A replica that does not run causes
 // no delay.
-std::vector<AgentStatus> ask_status(const machine::Layout& layout, Span deadline = ask_deadline);
+std::vector<AgentStatus> ask_status(const machine::Layout& layout);
 
 // Under the policy `ordered`: whether the next replica may be started, since this one is ready or
-// only waits for its peers. `status`: the answer of its agent.
-bool next_may_start(const std::string& status);
+// only waits for its peers.
+bool next_may_start(const std::optional<AgentStatus>& status);
 
 // Replicas that have a socket.
 std::vector<Ordinal> reachable(const machine::Layout& layout);

@@ -1,4 +1,4 @@
-// One event and the core's decision on it, as text. `explain`, the live view and the API use it.
+// One event and the core's decision on it, as text. `explain` and the live view show it.
 #pragma once
 
 #include <string>
@@ -7,7 +7,7 @@
 #include "core/base/ids.hpp"
 #include "core/base/instant.hpp"
 
-namespace quorate::api {
+namespace quorate {
 
 struct Explained {
     EventSeq seq;
@@ -16,8 +16,8 @@ struct Explained {
     std::vector<std::string> rules;
     std::string reason;  // empty: no decision was made
     std::vector<std::string> commands;
-    bool is_main = false;  // about a fault, or causes an Event; not sent to clients
+    bool is_main = false;  // about a fault, or causes an Event
     bool operator==(const Explained&) const = default;
 };
 
-}  // namespace quorate::api
+}  // namespace quorate

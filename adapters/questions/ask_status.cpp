@@ -1,0 +1,37 @@
+#include "adapters/questions/ask_status.hpp"
+#include <future>
+#include "adapters/questions/agent_socket.hpp"
+#include "core/base/limits.hpp"
+
+namespace quorate::agent {
+
+std::vector<Ordinal> reachable(const machine::Layout& layout) {
+    std::vector<Ordinal> ordinals;
+    std::error_code error;
+    for (std::uint32_t i = 0; i < limits::replicas_max; ++i)
+        if (std::filesystem::exists(layout.socket(Ordinal{i}), error)) ordinals.push_back({i});
+    return ordinals;
+}
+
+std::optional<AgentStatus> ask_status(const machine::Layout& layout, Ordinal replica) {
+    questions::AgentLine line(layout.socket(replica));
+    return ask(line, questions::Status{}).value_or(std::nullopt);
+}
+
+std::vector<AgentStatus> ask_status(const machine::Layout& layout) {
+    // In parallel: agents that hang delay this by one deadline, not by one each.
+    std::vector<std::future<std::optional<AgentStatus>>> asked;
+    for (const Ordinal replica : reachable(layout))
+        asked.push_back(std::async(std::launch::async,
+                                   [&layout, replica] { return ask_status(layout, replica); }));
+    std::vector<AgentStatus> answers;
+    for (auto& one : asked)
+        if (auto status = one.get()) answers.push_back(std::move(*status));
+    return answers;
+}
+
+bool next_may_start(const std::optional<AgentStatus>& status) {
+    return status && (status->self.ready || status->self.agent->awaits_peers);
+}
+
+}  // namespace quorate::agent
