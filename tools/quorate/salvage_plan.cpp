@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
+#include <set>
 
 #include "adapters/base/sha256.hpp"
 #include "adapters/status/findings.hpp"
@@ -41,17 +42,18 @@ std::vector<SalvageObstacle> obstacles_of(const ClusterRecord& record,
         found[replica] = {named({replica}),
                           "its volume is not available, so its content is unknown",
                           "start the replica"};
+    std::set<Ordinal> unread;
     for (const auto& [replica, survey] : replicas) {
         found.erase(replica);
-        if (!survey)
-            found[replica] = {
-                named({replica}),
-                "its volume was not read, so its content is unknown: " + text_of(survey.error())};
+        if (survey) continue;
+        unread.insert(replica);
+        found[replica] = {named({replica}), "its volume was not read, so its content is unknown: " +
+                                                text_of(survey.error())};
     }
     for (const Finding& problem : status.problems) {
         if (!problem.replica || !can_be_mended(problem)) continue;
         SalvageObstacle& one = found[*problem.replica];
-        if (!one.cause.starts_with("its volume was not read")) one.cause = problem.what;
+        if (!unread.contains(*problem.replica)) one.cause = problem.what;
         one.subject = named({*problem.replica});
         one.next_step = spell(status.prompt, problem.next_step);
     }
