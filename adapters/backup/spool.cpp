@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <map>
-#include <nlohmann/json.hpp>
 #include <set>
 #include <string_view>
 #include <utility>
@@ -12,7 +11,31 @@
 #include "adapters/base/file_writer.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/clock/clock.hpp"
+#include "adapters/json/codec.hpp"
 #include "adapters/json/reader.hpp"
+#include "adapters/json/text.hpp"
+
+namespace quorate::backup {
+namespace {
+
+struct WrittenPosition {
+    Position position;
+    std::string manifest;  // of its snapshot
+};
+
+}  // namespace
+}  // namespace quorate::backup
+
+template <>
+struct quorate::JsonFields<quorate::backup::WrittenPosition> {
+    static void of(auto& field, auto& x) {
+        field("snapshot", x.manifest);
+        field("revision", x.position.reached);
+        field("last", x.position.last);
+        field("stored_until_us", x.position.stored_until);
+        field("store", x.position.store, may_be_missing);
+    }
+};
 
 namespace quorate::backup {
 namespace {
@@ -188,28 +211,21 @@ std::unique_ptr<store::ObjectStore> Spool::laid_over(
 
 // Not synced: a crash of the machine may lose it, and costs no more than a new snapshot.
 void Spool::note(const Position& position) const {
-    const nlohmann::json json = {{"snapshot", to_json(position.snapshot)},
-                                 {"revision", position.reached.value},
-                                 {"last", position.last},
-                                 {"stored_until_us", position.stored_until.us},
-                                 {"store", position.store}};
+    const WrittenPosition written{position, to_json(position.snapshot)};
     auto file = FileWriter::create(position_, position_.string() + ".new");
-    if (file && (*file)->write(json.dump()))
+    if (file && (*file)->write(json_line(encoded(written))))
         static_cast<void>((*file)->finish_unsynced().has_value());
 }
 
 std::optional<Position> Spool::noted() const {
     const auto text = read_file(position_);
     if (!text || !*text) return std::nullopt;
-    try {
-        const auto json = parse_json(**text);
-        const auto snapshot = parse_manifest(json.at("snapshot"), position_);
-        if (!snapshot) return std::nullopt;
-        return Position{*snapshot, Revision{json.at("revision")}, json.at("last"),
-                        Instant{json.at("stored_until_us")}, json.value("store", "")};
-    } catch (const nlohmann::json::exception&) {
-        return std::nullopt;
-    }
+    auto written = decoded_strictly<WrittenPosition>(parse_json(**text), position_);
+    if (!written) return std::nullopt;
+    const auto snapshot = parse_manifest(written->manifest, position_);
+    if (!snapshot) return std::nullopt;
+    written->position.snapshot = *snapshot;
+    return written->position;
 }
 
 std::optional<Position> Spool::noted_for(const std::string& store) const {

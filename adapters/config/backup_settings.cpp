@@ -5,7 +5,25 @@
 #include <utility>
 
 #include "adapters/base/files.hpp"
+#include "adapters/json/codec.hpp"
 #include "adapters/json/reader.hpp"
+#include "adapters/json/text.hpp"
+
+template <>
+struct quorate::JsonFields<quorate::agent::BackupSettings> {
+    static void of(auto& field, auto& x) {
+        field("enabled", x.enabled);
+        field("store", x.store, may_be_missing);
+        field("continuous", x.continuous, may_be_missing);
+        field("schedule", x.schedule, may_be_missing);
+        field("keep", x.keep, may_be_missing);
+        field("drill", x.drill, may_be_missing);
+        field("encrypt_to", x.encrypt_to, may_be_missing);
+        field("environment", x.environment, may_be_missing);
+        field("secret", x.secret, may_be_missing);
+        field("pod", x.pod, may_be_missing);
+    }
+};
 
 namespace quorate::agent {
 
@@ -14,25 +32,11 @@ bool is_encrypted(const BackupSettings& settings) {
 }
 
 Result<BackupSettings> parse_backup_settings(std::string_view text, const std::string& where) {
-    const nlohmann::json json = parse_json(text, small_file_max);
-    if (!json.is_object()) return refused("is damaged: it is not a JSON object", where);
-    try {
-        BackupSettings settings{.enabled = json.at("enabled").get<bool>()};
-        settings.store = json.value("store", "");
-        settings.continuous = json.value("continuous", true);
-        settings.schedule = json.value("schedule", "");
-        settings.keep = json.value("keep", "");
-        settings.drill = json.value("drill", "");
-        settings.encrypt_to = json.value("encrypt_to", std::vector<std::string>());
-        settings.environment = json.value("environment", Variables());
-        settings.secret = json.value("secret", "");
-        settings.pod = json.value("pod", "");
-        if (settings.enabled && settings.store.empty())
-            return refused("is damaged: it names no store", where);
-        return settings;
-    } catch (const nlohmann::json::exception& error) {
-        return refused(std::string("is damaged: ") + error.what(), where);
-    }
+    auto settings =
+        QUORATE_TRY(decoded_strictly<BackupSettings>(parse_json(text, small_file_max), where));
+    if (settings.enabled && settings.store.empty())
+        return refused("is damaged: it names no store", where);
+    return settings;
 }
 
 Result<std::optional<BackupSettings>> read_backup_settings(const std::filesystem::path& file) {
@@ -44,17 +48,8 @@ Result<std::optional<BackupSettings>> read_backup_settings(const std::filesystem
 
 Result<void> write_backup_settings(const std::filesystem::path& file,
                                    const BackupSettings& settings) {
-    const nlohmann::json json = {{"enabled", settings.enabled},
-                                 {"store", settings.store},
-                                 {"continuous", settings.continuous},
-                                 {"schedule", settings.schedule},
-                                 {"keep", settings.keep},
-                                 {"drill", settings.drill},
-                                 {"encrypt_to", settings.encrypt_to},
-                                 {"environment", settings.environment}};
     QUORATE_TRY(make_directory(file.parent_path()));
-    return replace_file(file,
-                        json.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) + "\n");
+    return replace_file(file, json_lines(encoded(settings)) + "\n");
 }
 
 Result<Variables> read_credentials(const std::filesystem::path& directory) {

@@ -2,25 +2,48 @@
 
 #include <algorithm>
 #include <cctype>
-#include <nlohmann/json.hpp>
 #include <sstream>
 
 #include "adapters/base/password_file.hpp"
 #include "adapters/base/system_ca.hpp"
 #include "adapters/config/yaml_reader.hpp"
 #include "adapters/etcd/url.hpp"
+#include "adapters/json/codec.hpp"
 #include "adapters/json/text.hpp"
 #include "core/base/limits.hpp"
 
-namespace quorate {
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(ReplicaAddress, name, peer_url, client_url)
-}  // namespace quorate
+template <>
+struct quorate::JsonFields<quorate::ReplicaAddress> {
+    static void of(auto& field, auto& x) {
+        field("name", x.name);
+        field("peer_url", x.peer_url);
+        field("client_url", x.client_url);
+    }
+};
+
+template <>
+struct quorate::JsonFields<quorate::agent::OwnersAccess> {
+    static void of(auto& field, auto& x) {
+        field("cacert", x.cacert);
+        field("cert", x.cert);
+        field("key", x.key);
+        field("user", x.user);
+        field("password_file", x.password_file);
+    }
+};
+
+template <>
+struct quorate::JsonFields<quorate::agent::OwnersStart> {
+    static void of(auto& field, auto& x) {
+        field("unit", x.unit);
+        field("command", x.command);
+        field("environment", x.environment);
+        field("directory", x.directory);
+        field("access", x.access);
+    }
+};
 
 namespace quorate::agent {
-
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(OwnersAccess, cacert, cert, key, user, password_file)
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(OwnersStart, unit, command, environment, directory, access)
-
 namespace {
 
 constexpr std::string_view variable_prefix = "ETCD_";
@@ -154,13 +177,8 @@ template <class Value>
 Result<std::optional<Value>> read_as_json(const std::filesystem::path& file) {
     const auto text = QUORATE_TRY(read_file(file));
     if (!text) return std::nullopt;
-    try {
-        return json_in(*text).template get<Value>();
-    } catch (const nlohmann::json::exception& error) {
-        return refused(std::string("is damaged (") + error.what() +
-                           "); remove it, and restart the unit of etcd",
-                       file);
-    }
+    return QUORATE_TRY(
+        decoded_strictly<Value>(json_in(*text), file, "remove it, and restart the unit of etcd"));
 }
 
 }  // namespace
@@ -327,7 +345,7 @@ Result<std::optional<OwnersEtcd>> read_owners_etcd(const machine::Layout& layout
 }
 
 Result<void> write_owners_start(const machine::Layout& layout, const OwnersStart& start) {
-    return replace_file(layout.owners_start(), json_lines(start) + "\n");
+    return replace_file(layout.owners_start(), json_lines(encoded(start)) + "\n");
 }
 
 Result<std::optional<ReplicaAddress>> read_unpublished_member(const machine::Layout& layout) {
@@ -337,7 +355,7 @@ Result<std::optional<ReplicaAddress>> read_unpublished_member(const machine::Lay
 Result<void> write_unpublished_member(const machine::Layout& layout,
                                       const std::optional<ReplicaAddress>& member) {
     const std::filesystem::path file = unpublished_member_file(layout);
-    return member ? replace_file(file, json_lines(*member) + "\n") : remove_tree(file);
+    return member ? replace_file(file, json_lines(encoded(*member)) + "\n") : remove_tree(file);
 }
 
 Result<void> check_urls(const ReplicaAddress& member) {
@@ -359,7 +377,7 @@ Result<std::vector<ReplicaAddress>> read_adopted_members(const machine::Layout& 
 
 Result<void> write_adopted_members(const machine::Layout& layout,
                                    const std::vector<ReplicaAddress>& members) {
-    return replace_file(layout.adopted_members(), json_lines(members) + "\n");
+    return replace_file(layout.adopted_members(), json_lines(encoded(members)) + "\n");
 }
 
 }  // namespace quorate::agent

@@ -5,11 +5,16 @@
 //         static void of(auto& field, auto& x) { field("reason", x.reason); }
 //     };
 //
-// Reading never fails: a field that is missing or has another type keeps its default. So a report
+// decoded() never fails: a field that is missing or has another type keeps its default. So a report
 // of another release can be read, and a hostile one cannot throw.
+//
+// decoded_strictly() is for files, where a default in place of what was written would do harm. It
+// refuses such a field. Both skip fields that they do not know.
 #pragma once
 
 #include <charconv>
+#include <filesystem>
+#include <map>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
@@ -17,6 +22,7 @@
 #include <utility>
 #include <vector>
 
+#include "adapters/base/result.hpp"
 #include "adapters/base/word_for.hpp"
 #include "core/base/ids.hpp"
 #include "core/base/instant.hpp"
@@ -33,22 +39,47 @@ struct JsonFields {
 template <class T>
 struct JsonCodec;
 
+// The third argument of a field that keeps its default when a file lacks it.
+inline constexpr struct MayBeMissing {
+} may_be_missing;
+
+// The first part of a value that is missing or wrong, such as "/access/key". nullopt: there is
+// none.
+using JsonFault = std::optional<std::string>;
+
+template <class T>
+JsonFault fault_as(const nlohmann::json& json);
+
 template <class T>
 struct ObjectCodec {
     static nlohmann::json write(const T& value) {
         nlohmann::json json = nlohmann::json::object();
-        const auto visit = [&]<class Field>(const char* key, const Field& one) {
+        const auto visit = [&]<class Field>(const char* key, const Field& one, auto...) {
             json[key] = JsonCodec<Field>::write(one);
         };
         JsonFields<T>::of(visit, value);
         return json;
     }
     static void read(const nlohmann::json& json, T& value) {
-        const auto visit = [&]<class Field>(const char* key, Field& one) {
+        const auto visit = [&]<class Field>(const char* key, Field& one, auto...) {
             if (const auto found = json.find(key); found != json.end())
                 JsonCodec<Field>::read(*found, one);
         };
         JsonFields<T>::of(visit, value);
+    }
+    static JsonFault fault_in(const nlohmann::json& json) {
+        if (!json.is_object()) return "";
+        JsonFault first;
+        const auto visit = [&]<class Field>(const char* key, const Field&, auto... is_optional) {
+            const auto found = json.find(key);
+            if (first || (found == json.end() && sizeof...(is_optional) > 0)) return;
+            if (const JsonFault fault =
+                    found == json.end() ? JsonFault("") : fault_as<Field>(*found))
+                first = std::string("/") + key + *fault;
+        };
+        const T any{};
+        JsonFields<T>::of(visit, any);
+        return first;
     }
 };
 
@@ -65,6 +96,25 @@ T decoded(const nlohmann::json& json) {
     T value{};
     JsonCodec<T>::read(json, value);
     return value;
+}
+
+template <class T>
+JsonFault fault_as(const nlohmann::json& json) {
+    if constexpr (requires { JsonCodec<T>::fault_in(json); })
+        return JsonCodec<T>::fault_in(json);
+    else
+        return encoded(decoded<T>(json)) == json ? JsonFault() : JsonFault("");
+}
+
+// `where`: the file. `step`: what to do about a damaged one; may be empty.
+template <class T>
+Result<T> decoded_strictly(const nlohmann::json& json, const std::string& where,
+                           const std::string& step = {}) {
+    const JsonFault fault = json.is_discarded() ? JsonFault("") : fault_as<T>(json);
+    if (!fault) return decoded<T>(json);
+    const std::string why =
+        fault->empty() ? "it is not the expected JSON" : fault->substr(1) + " is missing or wrong";
+    return refused("is damaged: " + why + (step.empty() ? "" : "; " + step), where);
 }
 
 template <>
@@ -91,6 +141,14 @@ template <>
 struct JsonCodec<std::string> {
     static nlohmann::json write(const std::string& value) { return value; }
     static void read(const nlohmann::json& json, std::string& value) {
+        if (json.is_string()) value = json.get<std::string>();
+    }
+};
+
+template <>
+struct JsonCodec<std::filesystem::path> {
+    static nlohmann::json write(const std::filesystem::path& value) { return value.native(); }
+    static void read(const nlohmann::json& json, std::filesystem::path& value) {
         if (json.is_string()) value = json.get<std::string>();
     }
 };
@@ -154,6 +212,9 @@ struct JsonCodec<std::optional<T>> {
     static void read(const nlohmann::json& json, std::optional<T>& value) {
         if (!json.is_null()) value = decoded<T>(json);
     }
+    static JsonFault fault_in(const nlohmann::json& json) {
+        return json.is_null() ? JsonFault() : fault_as<T>(json);
+    }
 };
 
 template <class T>
@@ -168,6 +229,34 @@ struct JsonCodec<std::vector<T>> {
         if (!json.is_array()) return;
         for (const nlohmann::json& one : json)
             values.push_back(decoded<T>(one));
+    }
+    static JsonFault fault_in(const nlohmann::json& json) {
+        if (!json.is_array()) return "";
+        for (std::size_t i = 0; i < json.size(); ++i)
+            if (const JsonFault fault = fault_as<T>(json[i]))
+                return "/" + std::to_string(i) + *fault;
+        return std::nullopt;
+    }
+};
+
+template <class T>
+struct JsonCodec<std::map<std::string, T>> {
+    static nlohmann::json write(const std::map<std::string, T>& values) {
+        nlohmann::json json = nlohmann::json::object();
+        for (const auto& [key, one] : values)
+            json[key] = encoded(one);
+        return json;
+    }
+    static void read(const nlohmann::json& json, std::map<std::string, T>& values) {
+        if (!json.is_object()) return;
+        for (auto one = json.begin(); one != json.end(); ++one)
+            values[one.key()] = decoded<T>(*one);
+    }
+    static JsonFault fault_in(const nlohmann::json& json) {
+        if (!json.is_object()) return "";
+        for (auto one = json.begin(); one != json.end(); ++one)
+            if (const JsonFault fault = fault_as<T>(*one)) return "/" + one.key() + *fault;
+        return std::nullopt;
     }
 };
 

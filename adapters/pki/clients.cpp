@@ -11,10 +11,30 @@
 #include "adapters/base/files.hpp"
 #include "adapters/base/wording.hpp"
 #include "adapters/clock/clock.hpp"
-#include "adapters/json/field.hpp"
+#include "adapters/json/codec.hpp"
 #include "adapters/json/text.hpp"
 #include "adapters/pki/credentials.hpp"
 #include "adapters/pki/file_set.hpp"
+
+namespace quorate::pki {
+namespace {
+
+// The name of the client is that of the file.
+struct ClientFile {
+    bool uses_gateway = false;
+    std::filesystem::path directory;
+};
+
+}  // namespace
+}  // namespace quorate::pki
+
+template <>
+struct quorate::JsonFields<quorate::pki::ClientFile> {
+    static void of(auto& field, auto& x) {
+        field("uses_gateway", x.uses_gateway);
+        field("directory", x.directory);
+    }
+};
 
 namespace quorate::pki {
 namespace {
@@ -122,18 +142,18 @@ Result<std::vector<NamedClient>> named_clients(const fs::path& pki) {
         if (file.extension() != ".json") continue;
         const fs::path path = pki / "clients" / file;
         const nlohmann::json json = json_in(QUORATE_TRY(read_file(path)).value_or(""));
-        const fs::path directory = text_field(json, "/directory");
-        if (!directory.is_absolute() || !field(json, "/uses_gateway").is_boolean())
+        const auto read = decoded_strictly<ClientFile>(json, path);
+        if (!read || !read->directory.is_absolute())
             return refused("is damaged; move it away, and add that client again", path);
-        clients.push_back({file.stem(), field(json, "/uses_gateway").get<bool>(), directory});
+        clients.push_back({file.stem(), read->uses_gateway, read->directory});
     }
     return clients;
 }
 
 Result<void> note_client(const fs::path& pki, const NamedClient& client) {
     QUORATE_TRY(make_directory(pki / "clients"));
-    const std::string line = json_line(
-        {{"directory", client.directory.string()}, {"uses_gateway", client.uses_gateway}});
+    const std::string line =
+        json_line(quorate::encoded(ClientFile{client.uses_gateway, client.directory}));
     return replace_file(file_of_client(pki, client.name), line + "\n");
 }
 

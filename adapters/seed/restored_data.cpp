@@ -7,11 +7,42 @@
 #include "adapters/backup/manifest.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/clock/clock.hpp"
+#include "adapters/json/codec.hpp"
 #include "adapters/json/field.hpp"
 #include "adapters/json/reader.hpp"
+#include "adapters/json/text.hpp"
 #include "adapters/machine/file_lock.hpp"
 #include "adapters/seed/private_etcd.hpp"
 #include "core/rules/revision_jump.hpp"
+
+template <>
+struct quorate::JsonFields<quorate::agent::PreparationJob> {
+    static void of(auto& field, auto& x) {
+        field("operation", x.command.operation);
+        field("lineage", x.command.lineage);
+        field("epoch", x.command.epoch);
+        field("token", x.command.token);
+        field("name", x.command.name);
+        field("peer_url", x.command.peer_url);
+        field("served", x.command.served);
+        field("keeps_revisions", x.command.keeps_revisions);
+        field("volume", x.seed.volume.root);
+        field("quota", x.seed.quota);
+        field("tls", x.seed.tls);
+        field("is_adopted", x.seed.is_adopted);
+        field("etcd", x.etcd);
+        field("etcd_major", x.etcd_version.major);
+        field("etcd_minor", x.etcd_version.minor);
+        field("etcd_patch", x.etcd_version.patch);
+        field("log", x.log);
+        field("is_beginning", x.is_beginning);
+        field("beginning", x.beginning);
+        field("former_lineage", x.former.lineage);
+        field("former_epoch", x.former.epoch);
+        field("former_timeline", x.former.timeline);
+        field("former_name", x.former.name);
+    }
+};
 
 namespace quorate::agent {
 namespace {
@@ -125,54 +156,11 @@ Result<void> prepare_anew(const PreparationJob& job, const RestorePaths& paths,
 
 }  // namespace
 
-std::string to_text(const PreparationJob& job) {
-    const PrepareData& command = job.command;
-    const Version version = job.etcd_version;
-    const nlohmann::json json = {{"operation", command.operation.value},
-                                 {"lineage", command.lineage.value},
-                                 {"epoch", command.epoch.value},
-                                 {"token", command.token},
-                                 {"name", command.name},
-                                 {"peer_url", command.peer_url},
-                                 {"served", command.served.value},
-                                 {"keeps_revisions", command.keeps_revisions},
-                                 {"volume", job.seed.volume.root},
-                                 {"quota", job.seed.quota.value},
-                                 {"tls", job.seed.tls},
-                                 {"is_adopted", job.seed.is_adopted},
-                                 {"etcd", job.etcd},
-                                 {"etcd_version", {version.major, version.minor, version.patch}},
-                                 {"log", job.log},
-                                 {"is_beginning", job.is_beginning},
-                                 {"beginning", job.beginning},
-                                 {"former",
-                                  {job.former.lineage.value, job.former.epoch.value,
-                                   job.former.timeline.value, job.former.name}}};
-    return json.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
-}
+std::string to_text(const PreparationJob& job) { return json_line(encoded(job)); }
 
 Result<PreparationJob> parse_preparation_job(const std::string& text) {
-    const auto json = parse_json(text);
-    try {
-        const nlohmann::json& version = json.at("etcd_version");
-        const nlohmann::json& former = json.at("former");
-        return PreparationJob{
-            {OperationId{json.at("operation")}, Lineage{json.at("lineage")},
-             Epoch{json.at("epoch")}, json.at("token"), json.at("name"), json.at("peer_url"),
-             Revision{json.at("served")}, json.at("keeps_revisions")},
-            {{json.at("volume").get<std::string>()},
-             Bytes{json.at("quota")},
-             json.at("tls"),
-             json.value("is_adopted", false)},
-            json.at("etcd").get<std::string>(),
-            Version{version.at(0), version.at(1), version.at(2)},
-            json.at("log").get<std::string>(),
-            json.at("is_beginning"),
-            json.at("beginning").get<std::string>(),
-            {Lineage{former.at(0)}, Epoch{former.at(1)}, ClusterId{former.at(2)}, former.at(3)}};
-    } catch (const nlohmann::json::exception&) {
-        return refused("is not the job of an agent; use quorate restore plan", "--job");
-    }
+    if (auto job = decoded_strictly<PreparationJob>(parse_json(text), "--job")) return job;
+    return refused("is not the job of an agent; use quorate restore plan", "--job");
 }
 
 Result<void> prepare_data(const PreparationJob& job, const FetchBeginning& fetch) {

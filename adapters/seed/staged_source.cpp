@@ -11,14 +11,41 @@
 #include "adapters/base/files.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/base/sha256.hpp"
-#include "adapters/json/field.hpp"
+#include "adapters/json/codec.hpp"
 #include "adapters/json/reader.hpp"
+#include "adapters/json/text.hpp"
 #include "adapters/machine/file_lock.hpp"
 #include "adapters/pki/pki.hpp"
 #include "adapters/revisions/compact.hpp"
 #include "adapters/revisions/import/unpacked_size.hpp"
 #include "adapters/revisions/users.hpp"
 #include "adapters/seed/consent.hpp"
+
+namespace quorate::agent {
+namespace {
+
+// SourceFacts as they are in their file.
+struct WrittenFacts {
+    std::string title;
+    bool keeps_revisions = false;
+    Revision served;
+    std::string ancestry, accepted_losses, sha256;
+};
+
+}  // namespace
+}  // namespace quorate::agent
+
+template <>
+struct quorate::JsonFields<quorate::agent::WrittenFacts> {
+    static void of(auto& field, auto& x) {
+        field("title", x.title);
+        field("keeps_revisions", x.keeps_revisions);
+        field("served", x.served);
+        field("ancestry", x.ancestry);
+        field("accepted_losses", x.accepted_losses);
+        field("sha256", x.sha256);
+    }
+};
 
 namespace quorate::agent {
 namespace {
@@ -112,14 +139,13 @@ Result<AuthStep> Staging::commit(const Seed& seed, const SourceFacts& facts,
     const std::string checksum = QUORATE_TRY(checksum_of(source));
     QUORATE_TRY(sync(source.snapshot));
     if (present(source.changes)) QUORATE_TRY(sync(source.changes));
-    const nlohmann::json json = {{"title", facts.title},
-                                 {"keeps_revisions", facts.keeps_revisions},
-                                 {"served", facts.served.value},
-                                 {"ancestry", backup::to_json(facts.ancestry)},
-                                 {"accepted_losses", words_of(facts.accepted_losses)},
-                                 {"sha256", checksum}};
-    QUORATE_TRY(replace_file(folder_->path / facts_file,
-                             json.dump(2, ' ', false, nlohmann::json::error_handler_t::replace)));
+    const WrittenFacts written{facts.title,
+                               facts.keeps_revisions,
+                               facts.served,
+                               backup::to_json(facts.ancestry),
+                               words_of(facts.accepted_losses),
+                               checksum};
+    QUORATE_TRY(replace_file(folder_->path / facts_file, json_lines(encoded(written))));
     folder_->is_committed = true;
     return step;
 }
@@ -139,15 +165,14 @@ bool is_staged(const fs::path& folder) { return present(folder / facts_file); }
 Result<StagedSource> read_staged_source(const fs::path& folder) {
     const auto text = QUORATE_TRY(read_file(folder / facts_file));
     if (!text) return refused("is no longer on the volume; repeat the restore", "the snapshot");
-    const auto json = parse_json(*text);
+    const auto written =
+        decoded_strictly<WrittenFacts>(parse_json(*text), "").value_or(WrittenFacts{});
     StagedSource source{folder / snapshot_file,
                         folder / changes_file,
-                        {text_field(json, "/title"), field(json, "/keeps_revisions") == true,
-                         Revision{number_field(json, "/served")},
-                         backup::parse_ancestry(text_field(json, "/ancestry")),
-                         consent_of(text_field(json, "/accepted_losses")).value_or(Consent{})}};
-    if (!present(source.snapshot) ||
-        QUORATE_TRY(checksum_of(source)) != text_field(json, "/sha256"))
+                        {written.title, written.keeps_revisions, written.served,
+                         backup::parse_ancestry(written.ancestry),
+                         consent_of(written.accepted_losses).value_or(Consent{})}};
+    if (!present(source.snapshot) || QUORATE_TRY(checksum_of(source)) != written.sha256)
         return refused("was damaged after its upload; repeat the restore", source.snapshot);
     return source;
 }

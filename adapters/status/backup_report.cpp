@@ -6,6 +6,25 @@
 #include "adapters/json/reader.hpp"
 #include "adapters/metrics/backup.hpp"
 
+template <>
+struct quorate::JsonFields<quorate::agent::BackupProgress> {
+    static void of(auto& field, auto& x) {
+        field("stored_until_us", x.stored_until);
+        field("proven_until_us", x.proven_until);
+        field("drilled_at_us", x.drilled_at);
+        field("snapshot_at_us", x.snapshot_at);
+        field("next_snapshot_us", x.next_snapshot);
+        field("snapshot_bytes", x.snapshot_bytes);
+        field("stored_bytes", x.stored_bytes);
+        field("trouble", x.trouble);
+        field("next_step", x.next_step);
+        field("drill_trouble", x.drill_trouble);
+        field("warning", x.warning);
+        field("waiting_bytes", x.waiting);
+        field("written_revision", x.written_revision);
+    }
+};
+
 namespace quorate::agent {
 namespace {
 
@@ -18,22 +37,11 @@ nlohmann::json object_in_report(const std::string& text) {
 
 BackupProgress parse_backup_progress(const std::string& text) {
     const nlohmann::json json = object_in_report(text);
-    return {.json = text,
-            .stored_until = {number_field(json, "/stored_until_us")},
-            .proven_until = {number_field(json, "/proven_until_us")},
-            .drilled_at = {number_field(json, "/drilled_at_us")},
-            .snapshot_at = {number_field(json, "/snapshot_at_us")},
-            .next_snapshot = {number_field(json, "/next_snapshot_us")},
-            .snapshot_bytes = static_cast<std::uint64_t>(number_field(json, "/snapshot_bytes")),
-            .stored_bytes = static_cast<std::uint64_t>(number_field(json, "/stored_bytes")),
-            // Without a failure, a trouble only says what the program is catching up with.
-            .trouble = field(json, "/failures") == 0 ? "" : text_field(json, "/trouble"),
-            .next_step = text_field(json, "/next_step"),
-            .drill_trouble = text_field(json, "/drill_trouble"),
-            .catches_up_with = field(json, "/failures") == 0 ? text_field(json, "/trouble") : "",
-            .warning = text_field(json, "/warning"),
-            .waiting = {static_cast<std::uint64_t>(number_field(json, "/waiting_bytes"))},
-            .written_revision = {number_field(json, "/written_revision")}};
+    auto progress = decoded<BackupProgress>(json);
+    progress.json = text;
+    // Without a failure, a trouble only says what the program is catching up with.
+    if (field(json, "/failures") == 0) std::swap(progress.trouble, progress.catches_up_with);
+    return progress;
 }
 
 BackupProgress with_trouble(const BackupProgress& progress, const std::string& trouble,

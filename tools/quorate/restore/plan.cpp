@@ -1,11 +1,40 @@
 #include "tools/quorate/restore/plan.hpp"
 
-#include <nlohmann/json.hpp>
-
 #include "adapters/backup/manifest.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/sha256.hpp"
+#include "adapters/json/codec.hpp"
 #include "adapters/json/text.hpp"
+
+namespace quorate::cli {
+namespace {
+
+// With the parts of its source that have a text of their own.
+struct WrittenPlan {
+    RestorePlan plan;
+    std::string accepted_losses, ancestry;
+};
+
+}  // namespace
+}  // namespace quorate::cli
+
+template <>
+struct quorate::JsonFields<quorate::cli::WrittenPlan> {
+    static void of(auto& field, auto& x) {
+        field("source", x.plan.source.place);
+        field("snapshot", x.plan.source.name);
+        field("identity", x.plan.source.private_key);
+        field("sha256", x.plan.source.sha256, may_be_missing);
+        field("revision", x.plan.source.moment.revision, may_be_missing);
+        field("accepted_losses", x.accepted_losses, may_be_missing);
+        field("ancestry", x.ancestry, may_be_missing);
+        field("name", x.plan.name);
+        field("served", x.plan.served);
+        field("token", x.plan.token);
+        field("without_quorum", x.plan.without_quorum, may_be_missing);
+        field("epoch", x.plan.epoch, may_be_missing);
+    }
+};
 
 namespace quorate::cli {
 namespace {
@@ -37,42 +66,17 @@ Result<RestorePlan> read_restore_plan(const machine::Layout& layout) {
     const auto text = QUORATE_TRY(read_file(file_in(layout)));
     if (!text)
         return refused("there is no plan; create one with quorate restore plan", layout.root());
-    const auto json = json_in(*text);
-    try {
-        RestorePlan plan{{json.at("source"),
-                          json.at("snapshot"),
-                          json.at("identity"),
-                          {.revision = Revision{json.value("revision", std::int64_t{0})}},
-                          json.value("sha256", "")},
-                         json.at("name"),
-                         Revision{json.at("served").get<std::int64_t>()},
-                         json.at("token"),
-                         Epoch{json.value("epoch", std::uint64_t{0})},
-                         json.value("without_quorum", false)};
-        plan.source.accepted_losses =
-            consent_of(json.value("accepted_losses", "")).value_or(Consent{});
-        plan.source.ancestry = backup::parse_ancestry(json.value("ancestry", ""));
-        return plan;
-    } catch (const nlohmann::json::exception& error) {
-        return refused(std::string("is damaged: ") + error.what() + "; run quorate restore plan",
-                       file_in(layout));
-    }
+    auto written = QUORATE_TRY(
+        decoded_strictly<WrittenPlan>(json_in(*text), file_in(layout), "run quorate restore plan"));
+    written.plan.source.accepted_losses = consent_of(written.accepted_losses).value_or(Consent{});
+    written.plan.source.ancestry = backup::parse_ancestry(written.ancestry);
+    return written.plan;
 }
 
 Result<void> write_restore_plan(const machine::Layout& layout, const RestorePlan& plan) {
-    const nlohmann::json json = {{"source", plan.source.place},
-                                 {"snapshot", plan.source.name},
-                                 {"identity", plan.source.private_key},
-                                 {"sha256", plan.source.sha256},
-                                 {"revision", plan.source.moment.revision.value},
-                                 {"accepted_losses", words_of(plan.source.accepted_losses)},
-                                 {"ancestry", backup::to_json(plan.source.ancestry)},
-                                 {"name", plan.name},
-                                 {"served", plan.served.value},
-                                 {"token", plan.token},
-                                 {"without_quorum", plan.without_quorum},
-                                 {"epoch", plan.epoch.value}};
-    return replace_file(file_in(layout), json_lines(json) + "\n");
+    const WrittenPlan written{plan, words_of(plan.source.accepted_losses),
+                              backup::to_json(plan.source.ancestry)};
+    return replace_file(file_in(layout), json_lines(encoded(written)) + "\n");
 }
 
 }  // namespace quorate::cli
