@@ -1,12 +1,13 @@
 #include "adapters/status/status_json.hpp"
 
+#include "adapters/json/codec.hpp"
 #include "adapters/json/field.hpp"
 #include "adapters/json/reader.hpp"
-#include "adapters/status/json_codec.hpp"
-#include "adapters/status/kept_folder_json.hpp"
+#include "adapters/json/text.hpp"
+#include "adapters/status/answer_codecs.hpp"
 #include "core/base/limits.hpp"
 
-namespace quorate::agent {
+namespace quorate {
 
 template <>
 struct JsonFields<Restore> {
@@ -48,7 +49,7 @@ struct JsonFields<Operation> {
 };
 
 template <>
-struct JsonFields<OperationReport> {
+struct JsonFields<agent::OperationReport> {
     static void of(auto& field, auto& x) {
         JsonFields<Operation>::of(field, x.operation);
         field("step", x.step);
@@ -111,7 +112,7 @@ struct JsonFields<Diagnosis> {
 };
 
 template <>
-struct JsonFields<EvidenceReport> {
+struct JsonFields<agent::EvidenceReport> {
     static void of(auto& field, auto& x) {
         field("strength", x.strength);
         field("age_ms", x.age_ms);
@@ -119,7 +120,7 @@ struct JsonFields<EvidenceReport> {
 };
 
 template <>
-struct JsonFields<AllEvidence> {
+struct JsonFields<agent::AllEvidence> {
     static void of(auto& field, auto& x) {
         field("members", x.members);
         field("content", x.content);
@@ -129,7 +130,7 @@ struct JsonFields<AllEvidence> {
 };
 
 template <>
-struct JsonFields<DeletedFolder> {
+struct JsonFields<agent::DeletedFolder> {
     static void of(auto& field, auto& x) {
         field("folder", x.folder);
         field("because", x.because);
@@ -137,7 +138,7 @@ struct JsonFields<DeletedFolder> {
 };
 
 template <>
-struct JsonFields<SetAsideReport> {
+struct JsonFields<agent::SetAsideReport> {
     static void of(auto& field, auto& x) {
         field("kept", x.kept);
         field("deleted", x.deleted);
@@ -145,7 +146,7 @@ struct JsonFields<SetAsideReport> {
 };
 
 template <>
-struct JsonFields<ControlPlaneReport> {
+struct JsonFields<agent::ControlPlaneReport> {
     static void of(auto& field, auto& x) {
         field("running", x.running);
         field("pid", x.pid);
@@ -164,7 +165,7 @@ struct JsonFields<SpaceForecast> {
 };
 
 template <>
-struct JsonFields<AgentReport> {
+struct JsonFields<agent::AgentReport> {
     static void of(auto& field, auto& x) {
         field("agent_pid", x.pid);
         field("etcd_pid", x.etcd_pid);
@@ -190,7 +191,7 @@ struct JsonFields<AgentReport> {
 };
 
 template <>
-struct JsonFields<MemberReport> {
+struct JsonFields<agent::MemberReport> {
     static void of(auto& field, auto& x) {
         field("ordinal", x.ordinal);
         field("name", x.name);
@@ -215,9 +216,9 @@ struct JsonFields<MemberReport> {
 
 // What the member's own agent reports stands beside the other fields.
 template <>
-struct JsonCodec<MemberReport> {
-    static nlohmann::json write(const MemberReport& member) {
-        nlohmann::json json = ObjectCodec<MemberReport>::write(member);
+struct JsonCodec<agent::MemberReport> {
+    static nlohmann::json write(const agent::MemberReport& member) {
+        nlohmann::json json = ObjectCodec<agent::MemberReport>::write(member);
         if (!member.agent) {
             json["agent_pid"] = json["etcd_pid"] = nullptr;
             json["serves_without_agent"] = member.serves_without_agent;
@@ -228,14 +229,14 @@ struct JsonCodec<MemberReport> {
             json["control_plane"]["pid"] = nullptr;
         return json;
     }
-    static void read(const nlohmann::json& json, MemberReport& member) {
-        ObjectCodec<MemberReport>::read(json, member);
-        if (field(json, "/agent_pid").is_number()) member.agent = decoded<AgentReport>(json);
+    static void read(const nlohmann::json& json, agent::MemberReport& member) {
+        ObjectCodec<agent::MemberReport>::read(json, member);
+        if (field(json, "/agent_pid").is_number()) member.agent = decoded<agent::AgentReport>(json);
     }
 };
 
 template <>
-struct JsonFields<OtherMember> {
+struct JsonFields<agent::OtherMember> {
     static void of(auto& field, auto& x) {
         field("member_id", x.member_id);
         field("name", x.name);
@@ -245,7 +246,7 @@ struct JsonFields<OtherMember> {
 };
 
 template <>
-struct JsonFields<ParkedReport> {
+struct JsonFields<agent::ParkedReport> {
     static void of(auto& field, auto& x) {
         field("cause", x.cause);
         field("by_migration", x.by_migration);
@@ -256,7 +257,7 @@ struct JsonFields<ParkedReport> {
 };
 
 template <>
-struct JsonFields<LastDecision> {
+struct JsonFields<agent::LastDecision> {
     static void of(auto& field, auto& x) {
         field("replica", x.replica);
         field("event", x.event);
@@ -267,7 +268,7 @@ struct JsonFields<LastDecision> {
 };
 
 template <>
-struct JsonFields<ClusterView> {
+struct JsonFields<agent::ClusterView> {
     static void of(auto& field, auto& x) {
         field("event", x.event);
         field("lineage", x.lineage);
@@ -292,24 +293,24 @@ struct JsonFields<ClusterView> {
 };
 
 template <>
-struct JsonCodec<AgentStatus> {
-    static nlohmann::json write(const AgentStatus& status) {
+struct JsonCodec<agent::AgentStatus> {
+    static nlohmann::json write(const agent::AgentStatus& status) {
         nlohmann::json self = encoded(status.self);
-        self["backup"] = backup_json(status.backup);
+        self["backup"] = agent::backup_json(status.backup);
         if (status.backup.problem) self["backup"]["problem"] = encoded(*status.backup.problem);
         return {{"self", std::move(self)}, {"view", encoded(status.view)}};
     }
-    static void read(const nlohmann::json& json, AgentStatus& status) {
-        status.self = decoded<MemberReport>(field(json, "/self"));
-        status.view = decoded<ClusterView>(field(json, "/view"));
-        status.backup = backup_in(field(json, "/self/backup"));
+    static void read(const nlohmann::json& json, agent::AgentStatus& status) {
+        status.self = decoded<agent::MemberReport>(field(json, "/self"));
+        status.view = decoded<agent::ClusterView>(field(json, "/view"));
+        status.backup = agent::backup_in(field(json, "/self/backup"));
         status.backup.problem =
             decoded<std::optional<Finding>>(field(json, "/self/backup/problem"));
     }
 };
 
 template <>
-struct JsonFields<ClusterStatus> {
+struct JsonFields<agent::ClusterStatus> {
     static void of(auto& field, auto& x) {
         field("lineage", x.lineage);
         field("epoch", x.epoch);
@@ -338,7 +339,7 @@ struct JsonFields<Survivor> {
 };
 
 template <>
-struct JsonFields<UnusableVolume> {
+struct JsonFields<agent::UnusableVolume> {
     static void of(auto& field, auto& x) {
         field("ordinal", x.ordinal);
         field("why", x.why);
@@ -346,7 +347,7 @@ struct JsonFields<UnusableVolume> {
 };
 
 template <>
-struct JsonFields<SetAsideOfReplica> {
+struct JsonFields<agent::SetAsideOfReplica> {
     static void of(auto& field, auto& x) {
         field("name", x.name);
         field("set_aside", x.set_aside);
@@ -354,7 +355,7 @@ struct JsonFields<SetAsideOfReplica> {
 };
 
 template <>
-struct JsonFields<RecoveryOffer> {
+struct JsonFields<agent::RecoveryOffer> {
     static void of(auto& field, auto& x) {
         field("survivors", x.plan.survivors);
         field("silent", x.plan.silent);
@@ -369,26 +370,40 @@ struct JsonFields<RecoveryOffer> {
     }
 };
 
+nlohmann::json JsonCodec<agent::RecoveryOffer>::write(const agent::RecoveryOffer& offer) {
+    return ObjectCodec<agent::RecoveryOffer>::write(offer);
+}
+
+void JsonCodec<agent::RecoveryOffer>::read(const nlohmann::json& json,
+                                           agent::RecoveryOffer& offer) {
+    ObjectCodec<agent::RecoveryOffer>::read(json, offer);
+}
+
+nlohmann::json JsonCodec<std::optional<agent::AgentStatus>>::write(
+    const std::optional<agent::AgentStatus>& status) {
+    return status ? encoded(*status) : nlohmann::json::object();
+}
+
+// A status may come from another pod, so its numbers must not make a reader loop for long.
+void JsonCodec<std::optional<agent::AgentStatus>>::read(const nlohmann::json& json,
+                                                        std::optional<agent::AgentStatus>& status) {
+    // Kubernetes accepts more replicas than Quorate runs.
+    constexpr std::uint32_t desired_count_max = 10'000;
+    auto found = decoded<agent::AgentStatus>(json);
+    if (found.self.agent && found.self.ordinal.value < limits::replicas_max &&
+        found.view.desired.value_or(0) <= desired_count_max)
+        status = std::move(found);
+}
+
+}  // namespace quorate
+
+namespace quorate::agent {
 namespace {
 
 // Each byte of a title may take six in JSON.
 constexpr std::size_t request_bytes_max = 6 * limits::detail_max + 512;
 
-// Kubernetes accepts more replicas than Quorate runs.
-constexpr std::uint32_t desired_count_max = 10'000;
-
 bool is_control_character(unsigned char byte) { return byte < ' ' || byte == '\x7f'; }
-
-// Reasons quote other programs, so invalid UTF-8 must not throw.
-std::string line_of_json(const nlohmann::json& json) {
-    return json.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
-}
-
-// A status may come from another pod, so its numbers must not make a reader loop for long.
-bool is_plausible(const AgentStatus& status) {
-    return status.self.agent && status.self.ordinal.value < limits::replicas_max &&
-           status.view.desired.value_or(0) <= desired_count_max;
-}
 
 // A person gets the command in place of the action that agents report.
 void add_command(nlohmann::json& json, const NextStep& step, const Prompt& prompt) {
@@ -430,22 +445,11 @@ Result<Operation> request_in(std::string_view text) {
 }
 
 std::string status_text(const std::optional<AgentStatus>& status) {
-    return status ? line_of_json(encoded(*status)) : "{}";
+    return json_line(encoded(status));
 }
 
 std::optional<AgentStatus> status_in(std::string_view text) {
-    auto status = decoded<AgentStatus>(parse_json(text));
-    return is_plausible(status) ? std::optional(std::move(status)) : std::nullopt;
-}
-
-std::string statuses_text(const std::vector<AgentStatus>& statuses) {
-    return line_of_json(encoded(statuses));
-}
-
-std::vector<AgentStatus> statuses_in(std::string_view text) {
-    auto statuses = decoded<std::vector<AgentStatus>>(parse_json(text));
-    std::erase_if(statuses, [](const AgentStatus& one) { return !is_plausible(one); });
-    return statuses;
+    return decoded<std::optional<AgentStatus>>(parse_json(text));
 }
 
 nlohmann::json json_of(const ClusterStatus& status) {
@@ -469,11 +473,6 @@ nlohmann::json json_of(const ClusterStatus& status) {
 }
 
 nlohmann::json json_of(const RecoveryOffer& offer) { return encoded(offer); }
-
-std::optional<RecoveryOffer> offer_in(std::string_view text) {
-    auto offer = decoded<RecoveryOffer>(parse_json(text));
-    return offer.plan.survivors.empty() ? std::nullopt : std::optional(std::move(offer));
-}
 
 nlohmann::json json_of(const KeptFolder& kept) { return encoded(kept); }
 

@@ -207,8 +207,7 @@ TEST(BackupOfAgents, GoesOnWithTheNextLeaderAndBringsEverythingBack) {
     const test::TempDir dir;
     const std::string store = "file://" + (dir / "store").string();
     fs::create_directory(dir / "store");
-    Cluster cluster(
-        {.replicas = 3, .set = {"backup_store=" + store, "backup_drill=7d"}});
+    Cluster cluster({.replicas = 3, .set = {"backup_store=" + store, "backup_drill=7d"}});
     const auto backup = [&] {
         const nlohmann::json status = cluster.status();
         return status.is_object() && status["backup"].is_object() ? status["backup"]
@@ -269,8 +268,7 @@ TEST(BackupOfAgents, LacksNoChangeWhenTheLeaderChangesWhileTheStoreIsAway) {
     const test::TempDir dir;
     const fs::path store = dir / "store";
     fs::create_directory(store);
-    Cluster cluster(
-        {.replicas = 3, .set = {"backup_store=" + store.string()}});
+    Cluster cluster({.replicas = 3, .set = {"backup_store=" + store.string()}});
     const auto await_read = [&](Revision revision) {
         cluster.await("the backup to read revision " + std::to_string(revision.value), [&] {
             const auto position = backup::Spool(cluster.layout().spool()).noted();
@@ -313,8 +311,7 @@ TEST(BackupOfAgents, ChangesInTheSpoolAreRestoredAfterAllVolumesAreLost) {
     const test::TempDir dir;
     const fs::path store = dir / "store";
     fs::create_directory(store);
-    Cluster cluster(
-        {.replicas = 1, .set = {"backup_store=" + store.string()}});
+    Cluster cluster({.replicas = 1, .set = {"backup_store=" + store.string()}});
     const auto put_and_await_backup = [&](const std::string& key) {
         const auto revision =
             std::get<Revision>(cluster.serving_client()->put(key, "value", seconds(30)));
@@ -451,8 +448,7 @@ TEST_F(SharedStore, IsRestoredInDrillsAndGetsANewSnapshotWhenOneFails) {
 }
 
 TEST_F(SharedStore, ThatIsAwayStopsNoClusterAndIsNotForgotten) {
-    Cluster cluster(
-        {.replicas = 1, .set = {"backup_store=" + store.string()}});
+    Cluster cluster({.replicas = 1, .set = {"backup_store=" + store.string()}});
     cluster.stop_all();
     fs::rename(store, dir / "elsewhere");
     cluster.start();

@@ -50,9 +50,9 @@ struct Clock : Lifecycle {
 };
 
 TEST_F(Clock, AJumpIsReportedAndChangesNothing) {
-    form({.replicas = 3,
-          .set = {"unresponsive_after=60s"},
-          .run_by = [this](Cluster::Words up) { return with_shifted_clock(up); }});
+    form({.replicas = 3, .set = {"unresponsive_after=60s"}, .run_by = [this](Cluster::Words up) {
+              return with_shifted_clock(up);
+          }});
     const auto ids = cluster().member_ids(3);
     const std::vector<pid_t> agents = {cluster().agent_pid(0), cluster().agent_pid(1),
                                        cluster().agent_pid(2)};

@@ -130,8 +130,7 @@ TEST_P(ControlPlaneOnKine, MovesIntoEtcdUnderLoad) {
 TEST_F(LongControlPlane, GoesOnAfterAllVolumesWereLost) {
     const fs::path store = dir / "store";
     fs::create_directory(store);
-    Cluster cluster(
-        {.replicas = 3, .set = {"backup_store=" + store.string()}});
+    Cluster cluster({.replicas = 3, .set = {"backup_store=" + store.string()}});
     control_plane.start_api_server(cluster);
     begin_with_two_pods();
     const auto object = [&] {

@@ -15,9 +15,7 @@ struct Death : Lifecycle {
         EXPECT_EQ(cluster().member_ids(static_cast<int>(ids.size())), ids);
         EXPECT_TRUE(writer().goes_on());
     }
-    Cluster::Options impatient() {
-        return {.replicas = 3, .set = {"unresponsive_after=10s"}};
-    }
+    Cluster::Options impatient() { return {.replicas = 3, .set = {"unresponsive_after=10s"}}; }
 };
 
 TEST_F(Death, AKilledEtcdIsStartedAgain) {
@@ -123,7 +121,8 @@ TEST_F(Death, UpEndsWhenItsDirectoryIsDeleted) {
         std::filesystem::remove_all(root, error);
         return !error;
     });
-    deleted.await("the end of all", [&] { return !alive(agent) && !alive(etcd) && processes_about(root).empty(); });
+    deleted.await("the end of all",
+                  [&] { return !alive(agent) && !alive(etcd) && processes_about(root).empty(); });
 }
 
 TEST_F(Death, AReplicaThatStandsStillBeyondTheLimitIsReplacedAndComesBack) {

@@ -8,9 +8,7 @@ struct Forming : Lifecycle {};
 struct LongForming : Lifecycle {};  // only `tools/test --long`
 
 TEST_F(Forming, OneReplicaForms) { form({.replicas = 1, .set = {}}); }
-TEST_F(LongForming, FiveReplicasForm) {
-    form({.replicas = 5, .set = {}});
-}
+TEST_F(LongForming, FiveReplicasForm) { form({.replicas = 5, .set = {}}); }
 
 // Otherwise the leader waits 7 s for a member that is stopping too.
 TEST_F(Forming, DownStopsTheLeaderLast) {
@@ -75,8 +73,10 @@ TEST_F(Returning, AMajorityOfLostDirectoriesIsLeftToAPerson) {
     ASSERT_EQ(cluster().command({"server", "give-up", "1", "2"}).status, 0);
     cluster().await("a rebuild", [&] {
         const Ran plan = cluster().command({"recover", "plan", "--output", "json"});
-        return plan.status == 0 &&
-               cluster().command({"recover", "apply", "--approve", nlohmann::json::parse(plan.out)["plan_id"]}).status == 0;
+        return plan.status == 0 && cluster()
+                                           .command({"recover", "apply", "--approve",
+                                                     nlohmann::json::parse(plan.out)["plan_id"]})
+                                           .status == 0;
     });
     cluster().await_steady(3);
 }

@@ -23,8 +23,7 @@ struct Outliving : Lifecycle {
     // No agent can open its log any more, so each exits as soon as it starts.
     void kill_agents_for_good(const std::vector<int>& ordinals) {
         for (const int ordinal : ordinals) {
-            const auto log =
-                cluster().agent_log(ordinal);
+            const auto log = cluster().agent_log(ordinal);
             std::filesystem::remove(log);
             std::filesystem::create_directory(log);
         }
@@ -141,8 +140,7 @@ TEST_F(Outliving, APlannedStopDoesNotWaitForAWatch) {
     cluster().signal_agent(0, SIGTERM);
     cluster().await("its end", [&] { return !alive(agent); });
     // etcd writes this when it has waited for the watch until its request timeout.
-    EXPECT_EQ(text_of(cluster().etcd_log(0)).find("closed etcd server"),
-              std::string::npos);
+    EXPECT_EQ(text_of(cluster().etcd_log(0)).find("closed etcd server"), std::string::npos);
     cluster().await_steady(1);
     cluster().await("the watch to continue", [&] { return has_watched("after"); });
 }

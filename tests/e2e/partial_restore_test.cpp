@@ -14,8 +14,7 @@ namespace {
 struct PartialRestore : testing::Test {
     void start() {
         std::filesystem::create_directory(store);
-        cluster.emplace(Cluster::Options{
-            .replicas = 1, .set = {"backup_store=" + store}});
+        cluster.emplace(Cluster::Options{.replicas = 1, .set = {"backup_store=" + store}});
         cluster->await("the first snapshot", [&] {
             const Ran listed =
                 run({quorate_binary(), "snapshot", "list", store, "--output", "json"});

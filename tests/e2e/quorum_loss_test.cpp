@@ -112,8 +112,7 @@ TEST_F(QuorumLoss, NothingIsForcedWhileTheLostReplicaMayReturn) {
     std::optional<machine::FileLock> locks[2];
     cluster().while_dead({1, 2}, [&] {
         for (const int ordinal : {1, 2}) {
-            auto lock = machine::FileLock::attempt(
-                cluster().agent_lock(ordinal));
+            auto lock = machine::FileLock::attempt(cluster().agent_lock(ordinal));
             ASSERT_TRUE(lock) << "replica " << ordinal << ": " << lock.error().what;
             locks[ordinal - 1] = std::move(*lock);
         }
@@ -140,8 +139,7 @@ TEST_F(LongQuorumLoss, NoRebuildIsOfferedWhileMembersOnlyHang) {
     for (const pid_t etcd : hanging)
         ASSERT_TRUE(etcd != 0 && ::kill(etcd, SIGSTOP) == 0);
     cluster().await("the finding in the agent's log", [&] {
-        return text_of(cluster().agent_log(0)).find("a quorum is intact") !=
-               std::string::npos;
+        return text_of(cluster().agent_log(0)).find("a quorum is intact") != std::string::npos;
     });
     for (const std::string& text :
          {cluster().command({"status"}).out,

@@ -30,7 +30,9 @@ TEST_F(Record, ACopyThatIsDeletedOrCutUnderARunningAgentIsWrittenAgain) {
     std::ofstream(cluster().server(1).record()) << "{\"revision\": \"7";
     for (const int i : {0, 1})
         cluster().await("the copy", [&] {
-            return machine::read_record(cluster().server(i).record()).value_or(std::nullopt).has_value();
+            return machine::read_record(cluster().server(i).record())
+                .value_or(std::nullopt)
+                .has_value();
         });
     expect_untouched(ids);
     EXPECT_EQ(cluster().etcd_pid(0), etcd) << "it was never stopped";
@@ -63,7 +65,9 @@ TEST_F(Record, AServerThatHasLostAllButItsVolumeKeepsItsMember) {
 TEST_F(Record, ThatWentBackOnAllServersWhileNothingRanIsPutForward) {
     const auto ids = form().member_ids(3);
     cluster().stop_all();
-    const auto older = [&](int i) { return fs::path(cluster().server(i).acceptor()).concat(".old"); };
+    const auto older = [&](int i) {
+        return fs::path(cluster().server(i).acceptor()).concat(".old");
+    };
     for (const int i : {0, 1, 2})
         fs::copy_file(cluster().server(i).acceptor(), older(i));
     cluster().start();  // the nonces are now other ones than in the copy

@@ -36,8 +36,8 @@ TEST_F(RollingRestart, KeepsEachSettingForLaterStarts) {
 
 TEST_F(RollingRestart, IsNotBegunForWhatIsWrongOrNeedsNone) {
     form_of(1);
-    for (const char* wrong : {"qouta=4GiB", "quota=4", "probe_period=1h",
-                              "backup_keep=7d", "etcd_arguments=--no-such-flag", "quota"}) {
+    for (const char* wrong : {"qouta=4GiB", "quota=4", "probe_period=1h", "backup_keep=7d",
+                              "etcd_arguments=--no-such-flag", "quota"}) {
         const Ran ran = cluster().command({"set", "snapshot_count=777", wrong});
         EXPECT_EQ(ran.status, 2) << wrong;
         EXPECT_EQ(std::ranges::count(ran.err, '\n'), 1) << ran.err;

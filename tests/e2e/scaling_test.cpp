@@ -125,8 +125,10 @@ TEST_F(Scaling, RetainedVolumesAreSetAsideAndNeverJoinAgain) {
     EXPECT_EQ(cluster().member_id(0), ids[0]);
     for (const int ordinal : {1, 2}) {
         EXPECT_NE(cluster().member_id(ordinal), ids[static_cast<std::size_t>(ordinal)]);
-        const std::filesystem::directory_iterator kept(cluster().server(ordinal).root() / "set-aside");
-        EXPECT_TRUE(std::filesystem::exists(kept->path() / cluster().volume(ordinal).filename() / "etcd/member"));
+        const std::filesystem::directory_iterator kept(cluster().server(ordinal).root() /
+                                                       "set-aside");
+        EXPECT_TRUE(std::filesystem::exists(kept->path() / cluster().volume(ordinal).filename() /
+                                            "etcd/member"));
     }
 }
 
@@ -160,9 +162,7 @@ TEST_F(Scaling, ZeroPausesAndNothingIsRemoved) {
 }
 
 TEST_F(Scaling, AStuckLearnerDoesNotBlockAnotherOne) {
-    form({.replicas = 3,
-          .set = {"learner_stuck_after=30s", "unresponsive_after=30s"}},
-         5);
+    form({.replicas = 3, .set = {"learner_stuck_after=30s", "unresponsive_after=30s"}}, 5);
     cluster().scale(5);
     // Stops agent and etcd of the first replica that is listed as a learner. It is one for less
     // than a second.

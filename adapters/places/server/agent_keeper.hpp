@@ -6,7 +6,6 @@
 #include <memory>
 #include <string>
 
-#include "adapters/api/client.hpp"
 #include "adapters/base/loop.hpp"
 #include "adapters/machine/layout.hpp"
 #include "adapters/process/child.hpp"
@@ -54,7 +53,6 @@ class AgentKeeper {
     std::unique_ptr<process::Child> tuner_;  // quorate server tune
     Instant tunes_again_at_;
     Timer probe_timer_;
-    api::Client client_;
     Tasks tasks_;
 };
 

@@ -20,6 +20,7 @@
 #include "adapters/places/server/door.hpp"
 #include "adapters/places/server/server_place.hpp"
 #include "adapters/places/server/shared_files.hpp"
+#include "adapters/process/output_spool.hpp"
 #include "adapters/servers/hosts_file.hpp"
 #include "core/rules/quorum.hpp"
 
@@ -161,6 +162,7 @@ class Server {
         if (!present(layout_.server())) return lose_directory();
         if (auto running = process::running_process(layout_.etcd_pid(local_.self.replica)))
             etcd_ = std::move(running);
+        move_etcd_output();
         for (const Result<void>& followed : {follow_network(), follow_clients()})
             if (!followed) print(text_of(followed.error()));
         follow();
@@ -172,6 +174,13 @@ class Server {
             voters_ = 0;
         }
         tick_timer_.set(tick_period, [this] { tick(); });
+    }
+
+    // Its agent does that. Without one, the output would grow, and etcd's log would be stale.
+    void move_etcd_output() {
+        const Ordinal self = local_.self.replica;
+        if (keeper_.agent().pid() == 0 && process::running_process(layout_.etcd_pid(self)))
+            process::move_output_to_log(layout_.etcd_pid(self), layout_.etcd_log(self));
     }
 
     // No pid file names the etcd any more, and it would keep the ports from the next one.

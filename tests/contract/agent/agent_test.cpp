@@ -109,12 +109,8 @@ struct AgentTest : testing::Test {
         const auto recorded = process::read_pid_file(layout.etcd_pid(Ordinal{0}));
         return recorded ? recorded->pid : 0;
     }
-    std::string ready() const {
-        return page(servers::Ports(ports.base()).pages, "/readyz");
-    }
-    std::string metrics() const {
-        return page(servers::Ports(ports.base()).pages, "/metrics");
-    }
+    std::string ready() const { return page(servers::Ports(ports.base()).pages, "/readyz"); }
+    std::string metrics() const { return page(servers::Ports(ports.base()).pages, "/metrics"); }
 
     Span peers_wait;  // none: it does not wait for reports of other agents
     e2e::Ports ports;

@@ -32,8 +32,7 @@ struct KeptChild : testing::Test {
     void make(process::KeptProgram spec) {
         keeper.emplace(
             loop, std::move(spec),
-            process::Keeper::Hooks{
-                [this](const std::string& line) { lines += line + "\n"; }});
+            process::Keeper::Hooks{[this](const std::string& line) { lines += line + "\n"; }});
     }
     void start(process::KeptProgram spec) {
         make(std::move(spec));

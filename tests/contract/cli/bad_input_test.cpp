@@ -203,7 +203,8 @@ TEST_F(BadInput, PortsOfAnotherClusterAreRefusedBeforeItListensOnThem) {
 // Without replicas: no etcd is needed to see what `up` decides.
 struct UpAgain : BadInput {
     std::string up_and_down(std::vector<std::string> words) {
-        words.insert(words.begin(), {"up", "--dir", dir, "--replicas", "0", "--detach", "--port-base", std::to_string(ports.base())});
+        words.insert(words.begin(), {"up", "--dir", dir, "--replicas", "0", "--detach",
+                                     "--port-base", std::to_string(ports.base())});
         const Ran ran = quorate(words);
         EXPECT_EQ(ran.status, 0) << ran.err;
         EXPECT_EQ(quorate({"down", "--dir", dir}).status, 0);

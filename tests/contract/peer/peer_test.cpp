@@ -95,8 +95,7 @@ struct Peer : testing::Test {
     // Agent 0 listens.
     void serve() {
         server.reset();
-        if (!address)
-            address = Address{"127.0.0.1", 0};
+        if (!address) address = Address{"127.0.0.1", 0};
         auto started = Server::start(*address, files("agent-0"), zero, handlers());
         if (!started) throw std::runtime_error(started.error().what);
         server = std::move(*started);
@@ -126,9 +125,7 @@ struct Peer : testing::Test {
     }
 
     // The address that clients use: by name if there is one.
-    Address reached() const {
-        return {"localhost", address->port};
-    }
+    Address reached() const { return {"localhost", address->port}; }
     Client client(const Files& as, Ordinal self = one, Ordinal peer = zero) const {
         return Client(reached(), as, self, peer);
     }
@@ -173,7 +170,8 @@ struct Peer : testing::Test {
 
     // Connections of a stranger that begin a handshake and do not continue.
     void connect_idly(std::size_t count) {
-        const boost::asio::ip::tcp::endpoint to(boost::asio::ip::address_v4::loopback(), address->port);
+        const boost::asio::ip::tcp::endpoint to(boost::asio::ip::address_v4::loopback(),
+                                                address->port);
         for (std::size_t i = 0; i < count; ++i) {
             idle.emplace_back(idle_loop).connect(to);
             // The head of a ClientHello that announces more bytes than are sent.
@@ -290,8 +288,7 @@ TEST_F(Peer, AServerWithAnExpiredCertificateIsNotBelieved) {
     const Judge credulous{[](const Shown&) { return true; }};
     Loop loop;
     bool asked = false;
-    const std::string place =
-        "127.0.0.1:0";
+    const std::string place = "127.0.0.1:0";
     const auto listening = http::Server::start(
         loop, place,
         {.answer = [&](const http::Call&) { return asked = true, http::Page{}; },

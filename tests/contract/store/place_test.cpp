@@ -22,7 +22,8 @@ class InFiles {
     static constexpr bool needs_server = false;
 
     std::unique_ptr<Place> place(std::uint32_t self) const {
-        return std::make_unique<test::FilePlace>(layout_, test::config_on_loopback(layout_, Ordinal{self}, 2379));
+        return std::make_unique<test::FilePlace>(
+            layout_, test::config_on_loopback(layout_, Ordinal{self}, 2379));
     }
     void desire(std::uint32_t replicas) const {
         std::filesystem::create_directories(layout_.cluster());

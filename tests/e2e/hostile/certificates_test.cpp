@@ -52,8 +52,7 @@ struct Certificates : Lifecycle {
     std::string refusals() {
         std::string found;
         for (std::uint32_t i = 0; i < replicas; ++i) {
-            for (const fs::path& log : {cluster().etcd_log(i),
-                                        cluster().agent_log(i)}) {
+            for (const fs::path& log : {cluster().etcd_log(i), cluster().agent_log(i)}) {
                 std::istringstream lines(text_of(log));
                 for (std::string line; std::getline(lines, line);)
                     for (const char* word : {"x509: ", "bad certificate", "unknown certificate",

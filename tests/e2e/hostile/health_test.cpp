@@ -47,7 +47,8 @@ struct Health : Lifecycle {
     }
     std::string page(int replica, const std::string& path) {
         const std::string port = std::to_string(cluster().ports().pages);
-        const auto answer = http::fetch({.url = "http://" + Cluster::host(replica) + ":" + port + path}, seconds(30));
+        const auto answer = http::fetch(
+            {.url = "http://" + Cluster::host(replica) + ":" + port + path}, seconds(30));
         return answer ? answer->body : "";
     }
     void type_command_of(const nlohmann::json& found, const std::string& before = "") {

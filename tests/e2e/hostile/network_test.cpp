@@ -39,14 +39,15 @@ struct Network : Lifecycle {
     void connect_idly(int replica, std::uint16_t port, int count) {
         for (int i = 0; i < count; ++i) {
             boost::system::error_code refused;
-            idle.emplace_back(loop).connect({boost::asio::ip::make_address(Cluster::host(replica)), port},
-                                            refused);
+            idle.emplace_back(loop).connect(
+                {boost::asio::ip::make_address(Cluster::host(replica)), port}, refused);
             if (i % 2 == 0) boost::asio::write(idle.back(), boost::asio::buffer("G", 1), refused);
         }
     }
     http::Response page(int replica, const std::string& path) {
         const std::string port = std::to_string(cluster().ports().pages);
-        auto got = http::fetch({"http://" + Cluster::host(replica) + ":" + port + path}, long_enough);
+        auto got =
+            http::fetch({"http://" + Cluster::host(replica) + ":" + port + path}, long_enough);
         EXPECT_TRUE(got) << "replica " << replica << ", " << path << ": " << got.error().what;
         return got.value_or(http::Response{});
     }

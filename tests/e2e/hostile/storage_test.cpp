@@ -124,7 +124,8 @@ TEST_F(OwnDisk, ReplicasComeBackOnTheirDisksAndOldDataGivesWay) {
         disks.emplace_back(layout.of_replica(Ordinal{1}).replica(Ordinal{1}) / "etcd");
         disks.emplace_back(elsewhere / "small", "size=340m");
         fs::create_directories(layout.of_replica(Ordinal{2}).replica(Ordinal{2}));
-        fs::create_directory_symlink(elsewhere / "small", layout.of_replica(Ordinal{2}).replica(Ordinal{2}) / "etcd");
+        fs::create_directory_symlink(elsewhere / "small",
+                                     layout.of_replica(Ordinal{2}).replica(Ordinal{2}) / "etcd");
     };
     form({.replicas = 3, .set = {}, .before_start = mount});
     cluster().scale(1);
@@ -156,7 +157,8 @@ TEST_F(OwnDisk, OneThatIsFullOfLeftoversIsEmptiedAndFilledAnew) {
           .set = {"unresponsive_after=10s"},
           .before_start = [this](const auto& layout) {
               root = layout.home();
-              disks.emplace_back(layout.of_replica(Ordinal{1}).replica(Ordinal{1}) / "etcd", "size=400m");
+              disks.emplace_back(layout.of_replica(Ordinal{1}).replica(Ordinal{1}) / "etcd",
+                                 "size=400m");
           }});
     const std::string id = cluster().member_id(1);
     std::ofstream leftovers(etcd_of(1) / "member" / "snap" / "1.snap.broken");

@@ -89,11 +89,9 @@ bool Cluster::end_all() {
 }
 
 void Cluster::start(const Words& more) {
-    std::vector<std::string> words = {quorate_binary(), "up",
-                                      "--dir",          dir_.path(),
-                                      "--replicas",     std::to_string(desired_),
-                                      "--etcd",         etcd_,
-                                      "--port-base",    std::to_string(ports_.base())};
+    std::vector<std::string> words = {
+        quorate_binary(),         "up",     "--dir", dir_.path(),   "--replicas",
+        std::to_string(desired_), "--etcd", etcd_,   "--port-base", std::to_string(ports_.base())};
     std::vector<std::string> assignments = short_timings;
     assignments.insert(assignments.end(), options_.set.begin(), options_.set.end());
     for (const std::string& assignment : assignments)
@@ -346,7 +344,8 @@ void Cluster::while_dead(const std::vector<int>& ordinals, const std::function<v
     const bool dead = kill_until_none([&] {
         std::vector<pid_t> pids;
         for (const int ordinal : ordinals)
-            std::ranges::copy_if(processes_about(server(ordinal).root()), std::back_inserter(pids), alive);
+            std::ranges::copy_if(processes_about(server(ordinal).root()), std::back_inserter(pids),
+                                 alive);
         return pids;
     });
     if (dead) change();
@@ -371,10 +370,10 @@ LogIndex Cluster::remembered(int ordinal) const {
 }
 
 std::unique_ptr<etcd::Client> Cluster::client(int ordinal) const {
-    auto client = etcd::Client::create(
-        {client_url(ordinal), servers::url_of(host(ordinal), ports().peer)},
-        etcd::Tls{layout_.pki() / "ca.crt", layout_.pki() / "client.crt",
-                  layout_.pki() / "client.key"});
+    auto client =
+        etcd::Client::create({client_url(ordinal), servers::url_of(host(ordinal), ports().peer)},
+                             etcd::Tls{layout_.pki() / "ca.crt", layout_.pki() / "client.crt",
+                                       layout_.pki() / "client.key"});
     if (!client) throw std::runtime_error(client.error().what + ": " + client.error().where);
     return std::move(*client);
 }

@@ -1,6 +1,6 @@
-// `quorate up` as a person runs it: the built program, its servers and real etcd on free ports, in a
-// directory of its own that is removed at the end. Tests read its state with `quorate status`, and
-// disturb it from outside with signals and by changing files.
+// `quorate up` as a person runs it: the built program, its servers and real etcd on free ports, in
+// a directory of its own that is removed at the end. Tests read its state with `quorate status`,
+// and disturb it from outside with signals and by changing files.
 #pragma once
 
 #include <sys/types.h>
@@ -48,11 +48,21 @@ class Cluster {
     ~Cluster();
 
     const machine::Layout& layout() const { return layout_; }  // of server 0
-    machine::Layout server(std::int64_t ordinal) const { return layout_.of_replica(ordinal_of(ordinal)); }
-    std::filesystem::path volume(std::int64_t ordinal) const { return server(ordinal).replica(ordinal_of(ordinal)); }
-    std::filesystem::path agent_log(std::int64_t ordinal) const { return server(ordinal).agent_log(ordinal_of(ordinal)); }
-    std::filesystem::path etcd_log(std::int64_t ordinal) const { return server(ordinal).etcd_log(ordinal_of(ordinal)); }
-    std::filesystem::path agent_lock(std::int64_t ordinal) const { return server(ordinal).agent_lock(ordinal_of(ordinal)); }
+    machine::Layout server(std::int64_t ordinal) const {
+        return layout_.of_replica(ordinal_of(ordinal));
+    }
+    std::filesystem::path volume(std::int64_t ordinal) const {
+        return server(ordinal).replica(ordinal_of(ordinal));
+    }
+    std::filesystem::path agent_log(std::int64_t ordinal) const {
+        return server(ordinal).agent_log(ordinal_of(ordinal));
+    }
+    std::filesystem::path etcd_log(std::int64_t ordinal) const {
+        return server(ordinal).etcd_log(ordinal_of(ordinal));
+    }
+    std::filesystem::path agent_lock(std::int64_t ordinal) const {
+        return server(ordinal).agent_lock(ordinal_of(ordinal));
+    }
     disk::Volume disk(int ordinal) const { return disk::Volume{volume(ordinal)}; }
     // Names in the replica's set-aside directory, oldest first.
     std::vector<std::string> set_aside(int ordinal) const;
@@ -66,7 +76,7 @@ class Cluster {
     std::string member_id(int ordinal) const;  // from the record, in hex; empty: it has none
     pid_t agent_pid(int ordinal) const;        // 0 while there is none
     pid_t etcd_pid(int ordinal) const;
-    int leader() const;  // waits until there is one
+    int leader() const;            // waits until there is one
     ClusterRecord record() const;  // the newest copy that a server has
     // What agent 0 remembers of a replica, as it reports it to any agent that starts.
     LogIndex remembered(int ordinal) const;
@@ -101,7 +111,8 @@ class Cluster {
     void signal_agent(int ordinal, int signal);
     // Sends SIGSTOP to their agents and etcds, but not to their servers. Returns the processes.
     std::vector<pid_t> suspend(const std::vector<int>& ordinals);
-    // Their servers, agents and etcds are killed, then changed, and only then started again by `up`.
+    // Their servers, agents and etcds are killed, then changed, and only then started again by
+    // `up`.
     void while_dead(const std::vector<int>& ordinals, const std::function<void()>& change);
 
     std::unique_ptr<etcd::Client> client(int ordinal) const;
@@ -109,7 +120,9 @@ class Cluster {
     Writer::Clients clients(int replicas) const;
     servers::Ports ports() const { return servers::Ports(ports_.base()); }  // of each server
     static std::string host(int ordinal) { return servers::loopback_address(ordinal_of(ordinal)); }
-    std::string client_url(int ordinal) const { return servers::url_of(host(ordinal), ports().client); }
+    std::string client_url(int ordinal) const {
+        return servers::url_of(host(ordinal), ports().client);
+    }
     peer::Address peer_address(int ordinal) const;  // where its agent accepts reports
     std::filesystem::path etcd() const { return etcd_; }
 
@@ -117,7 +130,9 @@ class Cluster {
     std::string unreplayable() const;
 
   private:
-    static Ordinal ordinal_of(std::int64_t number) { return Ordinal{static_cast<std::uint32_t>(number)}; }
+    static Ordinal ordinal_of(std::int64_t number) {
+        return Ordinal{static_cast<std::uint32_t>(number)};
+    }
 
     bool end_all();  // false: a process outlived its kill
 

@@ -65,7 +65,8 @@ void ControlPlane::start_api_server(const Cluster& cluster, std::vector<std::str
     const fs::path pki = cluster.layout().pki();
     std::string servers;
     for (const auto& [replica, entry] : cluster.record().replicas)
-        servers += (servers.empty() ? "" : ",") + cluster.client_url(static_cast<int>(replica.value));
+        servers +=
+            (servers.empty() ? "" : ",") + cluster.client_url(static_cast<int>(replica.value));
     more.insert(more.end(),
                 {"--etcd-servers=" + servers, "--etcd-cafile=" + (pki / "ca.crt").string(),
                  "--etcd-certfile=" + (pki / "client.crt").string(),

@@ -44,10 +44,9 @@ bool await_suspension(pid_t pid) {
 
 Keys keys_of_member(const Cluster& cluster, int ordinal, std::int64_t at) {
     const std::filesystem::path pki = cluster.layout().pki();
-    return keys_of({"env", "ETCDCTL_API=3", "etcdctl", "--endpoints",
-                    cluster.client_url(ordinal), "--cacert",
-                    pki / "ca.crt", "--cert", pki / "client.crt", "--key", pki / "client.key",
-                    "--rev=" + std::to_string(at)});
+    return keys_of({"env", "ETCDCTL_API=3", "etcdctl", "--endpoints", cluster.client_url(ordinal),
+                    "--cacert", pki / "ca.crt", "--cert", pki / "client.crt", "--key",
+                    pki / "client.key", "--rev=" + std::to_string(at)});
 }
 
 }  // namespace

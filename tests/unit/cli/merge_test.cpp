@@ -169,7 +169,9 @@ TEST(Merge, ZeroDesiredIsPausedAndKeepsItsLineage) {
 }
 
 TEST(Merge, AnAgentThatKnowsNothingYetIsLeftOut) {
-    EXPECT_EQ(statuses_in("[{}, 7, " + status_text(answers(1)[0]) + "]").size(), 1U);
+    EXPECT_FALSE(agent::status_in(agent::status_text(std::nullopt)));
+    EXPECT_FALSE(agent::status_in("7"));
+    EXPECT_TRUE(agent::status_in(status_text(answers(1)[0])));
 }
 
 std::vector<AgentStatus> naming(std::uint32_t holder, const std::vector<std::uint32_t>& tellers) {

@@ -170,6 +170,7 @@ Result<void> check_arguments_and_directory(const UpArguments& arguments,
     if (arguments.port_base) QUORATE_TRY(check_port_base(*arguments.port_base));
     const machine::Layout named(layout.home());
     QUORATE_TRY(must_not_be_of_earlier_up(named));
+    if (awaits_rejoining(named)) return must_be_home(named);
     if (has_server(named) || is_installed(named))
         return refused("is the directory of a server; start it with " + start_command(named),
                        named.root());

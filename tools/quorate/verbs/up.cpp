@@ -50,7 +50,8 @@ Result<void> change_stopped_servers(const UpPlan& plan) {
         return write_setup(files.setup(), plan.setup);
     };
     if (has_new_settings)
-        if (auto changed = servers::change_shared_files(layout, write_settings, stopped.asker()); !changed)
+        if (auto changed = servers::change_shared_files(layout, write_settings, stopped.asker());
+            !changed)
             return failure_of(FailureCause::refusal,
                               "the settings cannot change (" + text_of(changed.error()) +
                                   "); run quorate up without the change, and then quorate status",
