@@ -4,6 +4,7 @@
 
 #include <array>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -119,7 +120,9 @@ struct Incident {
 // What is covered, what went wrong, whether there was a quorum, what Quorate did, how it ended.
 std::array<std::string, 5> summary_of(const Incident& incident);
 
-// One HTML file that loads nothing else.
-std::string page_of(const Incident& incident);
+// One HTML file that loads nothing else. `with_names` may turn each "replica 1" of a text into the
+// name of its server or pod.
+std::string page_of(const Incident& incident,
+                    const std::function<std::string(const std::string&)>& with_names = {});
 
 }  // namespace quorate::incident

@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <string_view>
 
+#include "core/base/limits.hpp"
 #include "core/base/names.hpp"
 #include "incident/incident.hpp"
 
@@ -72,9 +73,17 @@ Json shown(const Entry& entry, Lines& lines) {
             {"commands", lines.numbers_of(commands)}};
 }
 
+void rewrite_texts(Json& json, const std::function<std::string(const std::string&)>& rewrite) {
+    if (json.is_string()) json = rewrite(json.get<std::string>());
+    if (json.is_structured())
+        for (Json& part : json)
+            rewrite_texts(part, rewrite);
+}
+
 }  // namespace
 
-std::string page_of(const Incident& incident) {
+std::string page_of(const Incident& incident,
+                    const std::function<std::string(const std::string&)>& with_names) {
     Json data = {{"name", incident.name},
                  {"simulated", incident.simulated},
                  {"from", in_ms(incident.from)},
@@ -103,6 +112,9 @@ std::string page_of(const Incident& incident) {
         if ((entry.kind == Kind::routine ? routine : notable)-- <= entries_max)
             data["entries"].push_back(shown(entry, lines));
     data["lines"] = lines.all();
+    for (Ordinal replica{0}; replica.value < limits::replicas_max; ++replica.value)
+        data["places"].push_back("replica " + std::to_string(replica.value));
+    if (with_names) rewrite_texts(data, with_names);
 
     std::string page(page_before_data);
     for (const char c : data.dump(-1, ' ', true, Json::error_handler_t::replace))

@@ -15,7 +15,7 @@ namespace {
 constexpr Span reply_patience = minutes(1);  // beyond the work of the question
 constexpr Span wait_of_one_post = seconds(1);
 constexpr Span post_deadline = seconds(30);  // for the largest reply on a slow network
-constexpr Span ping_deadline = seconds(2);
+constexpr Span ping_deadline = seconds(5);   // a busy server must not count as one that is off
 constexpr Span closing_deadline = seconds(3);
 
 struct Posted {

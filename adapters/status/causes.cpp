@@ -6,7 +6,7 @@
 
 #include "adapters/base/units.hpp"
 #include "adapters/base/wording.hpp"
-#include "adapters/machine/layout.hpp"
+#include "adapters/machine/home.hpp"
 #include "adapters/pki/pki.hpp"
 #include "adapters/status/prompt.hpp"
 #include "core/explain.hpp"
@@ -181,7 +181,7 @@ Finding agents_are_refused(const AgentConfig& config) {
     const std::string script = config.tls ? etcdctl + "user add " + user + " --no-password; " +
                                                 etcdctl + "user grant-role " + user + " root"
                                           : etcdctl + "auth disable";
-    const machine::Layout layout(config.paths.pki.parent_path());
+    const machine::Layout layout = machine::layout_at(config.paths.pki.parent_path());
     return {.topic = Topic::replica,
             .replica = config.self,
             .what = "etcd authentication rejects the agents",

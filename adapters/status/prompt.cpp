@@ -21,7 +21,8 @@ bool is_kubectl(const Prompt& prompt) { return !prompt.statefulset.empty(); }
 
 // The plugin takes the cluster's name after the verb and its operands.
 ShellWords verb_at(const Prompt& prompt, ShellWords words) {
-    if (!is_kubectl(prompt)) return ShellWords{"quorate"} + words + prompt.flags;
+    if (!is_kubectl(prompt))
+        return ShellWords{prompt.uses_sudo ? "sudo quorate" : "quorate"} + words + prompt.flags;
     const auto first_flag =
         std::ranges::find_if(words, [](const std::string& word) { return word.starts_with("--"); });
     const ShellWords cluster = ShellWords{prompt.statefulset} + prompt.flags;

@@ -19,6 +19,7 @@ struct Prompt {
     ShellWords flags = {};         // that select the cluster: --dir, or those of kubectl
     std::string client_env = {};   // the file that sets up etcdctl on a machine, quoted
     bool is_on_server = false;     // one that `quorate up` does not run
+    bool uses_sudo = false;        // the person has typed this command with it
 };
 
 Prompt prompt_on_machine(const std::filesystem::path& dir);

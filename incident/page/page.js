@@ -48,7 +48,7 @@
   const toMillisecond = d3.utcFormat(datePart + "%H:%M:%S.%L");
   const zone = data.simulated ? "simulated time" : "UTC";
   const linesOf = (numbers) => numbers.map((number) => data.lines[number]);
-  const placeOf = (entry) => (entry.replica === null ? "simulator" : `replica ${entry.replica}`);
+  const placeOf = (entry) => (entry.replica === null ? "simulator" : data.places[entry.replica]);
   const shapeOf = (kind) => d3.symbol().type(KINDS[kind].shape).size(KINDS[kind].size)();
 
   function lasting(ms) {
@@ -158,7 +158,7 @@
     drawTrack(data.quorum, y, 20, (value) => QUORUM[value]);
     part("leader", y + 30);
     drawTrack(data.leaders, y + 22, 16, ({ replica, term }) =>
-      ["lead", `replica ${replica}, term ${term}`, `r${replica} t${term}`, `${replica}`]);
+      ["lead", `${data.places[replica]}, term ${term}`, `r${replica} t${term}`, `${replica}`]);
     y += 46;
     if (data.simulated) {
       rule(y);
@@ -168,7 +168,7 @@
     }
     for (const lane of data.lanes) {
       rule(y);
-      name(`Replica ${lane.replica}`, y + 34);
+      name(data.places[lane.replica].replace(/^./, (first) => first.toUpperCase()), y + 34);
       part("etcd", y + 34);
       drawTrack(lane.health, y + 24, 20, (value) => HEALTH[value]);
       part("agent", y + 54);

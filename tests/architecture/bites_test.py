@@ -59,6 +59,11 @@ class Includes(unittest.TestCase):
         self.assertIn("may not include",
                       self.said("core/step.cpp", '#include "core/wire/frame.hpp"\n'))
 
+    def test_a_part_of_the_command_includes_none_above_it(self):
+        self.assertIn("which is above it",
+                      self.said("tools/quorate/remote/a.cpp", '#include "tools/quorate/verbs/verbs.hpp"\n'))
+        self.assertIn("has no layer yet", self.said("tools/quorate/other/a.cpp", ""))
+
     def test_adapters_and_simulator_never_meet(self):
         self.assertIn("may not include", self.said("adapters/disk/a.cpp", '#include "sim/a/b.hpp"\n'))
         self.assertIn("may not include", self.said("sim/world/a.cpp",

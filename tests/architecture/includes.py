@@ -90,6 +90,10 @@ WIDE = [
     ("tools", ("core", "adapters", "sim", "replay", "incident", "tools")),
 ]
 
+# The parts of tools/quorate, from the bottom up: folders, and the files beside them. Each includes only earlier ones.
+COMMAND_LAYERS = ("accept_loss home etcd_access user systemd print remote restore rollout migration clients kubernetes "
+                  "places salvage_plan salvage server adopt up guide verbs plugin main").split()
+
 # Libraries that only these files may include, and why.
 ONLY = [
     (r"boost/(msm|mpl|serialization)/",
@@ -141,6 +145,12 @@ def may_include(folder, target):
     return target in ARROWS.get(folder, [])
 
 
+def command_layer_of(path):
+    """None: the file is not part of tools/quorate."""
+    parts = Path(path).parts
+    return parts[2].split(".")[0] if parts[:2] == ("tools", "quorate") else None
+
+
 def folder_of(path):
     """The rules of backups and of the check-up are kept apart for the reader, and have the arrows of all rules."""
     folder = str(Path(path).parent)
@@ -153,7 +163,12 @@ def problems_in(path, text):
     known = folder in ARROWS or any(folder == p or folder.startswith(p + "/") for p, _ in WIDE)
     if not known:
         yield f"{path}: folder {folder} has no arrows yet; add it to tests/architecture/includes.py"
+    layer = command_layer_of(path)
+    if layer and layer not in COMMAND_LAYERS:
+        yield f"{path}: {layer} has no layer yet; add it to tests/architecture/includes.py"
     for system, name in source.includes(text):
+        if layer in COMMAND_LAYERS and command_layer_of(name) in COMMAND_LAYERS[COMMAND_LAYERS.index(layer) + 1:]:
+            yield f"{path}: {layer} may not include {name}, which is above it"
         target = folder_of(name)
         if not system and name.split("/")[0] in source.FOLDERS and not may_include(folder, target):
             yield f"{path}: {folder} may not include {name}"

@@ -63,7 +63,7 @@ TEST_F(Journals, AReportNamesAKillWhileTheClusterRunsAndAfterItStopped) {
     });
     cluster().await_steady(3);
     const std::string brief = cluster().command({"explain", "--since", "1h"}).out;
-    EXPECT_NE(brief.find("start etcd on replica 1"), std::string::npos) << brief;
+    EXPECT_NE(brief.find("start etcd on server 1"), std::string::npos) << brief;
     EXPECT_EQ(brief.find("(P01 "), std::string::npos) << brief;
     EXPECT_EQ(cluster().command({"explain", "--since", "1us"}).out.find("signal 9"),
               std::string::npos);
@@ -76,12 +76,11 @@ TEST_F(Journals, AReportNamesAKillWhileTheClusterRunsAndAfterItStopped) {
             return cluster().command({"report", "--since", "1h", "--to", page}).out.find(ending) !=
                    std::string::npos;
         });
-        EXPECT_NE(text_of(page).find("etcd on replica 1 was killed by signal 9"),
-                  std::string::npos);
+        EXPECT_NE(text_of(page).find("etcd on server 1 was killed by signal 9"), std::string::npos);
     };
     expect_report("were serving");
     cluster().stop_all();
-    expect_report("replicas 0, 1 and 2 were not running etcd");
+    expect_report("servers 0, 1 and 2 were not running etcd");
     EXPECT_EQ(cluster().command({"report", "--since", "1ms", "--to", page}).status, 2);
     cluster().start();
     cluster().await_steady(3);

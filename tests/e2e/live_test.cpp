@@ -39,7 +39,7 @@ TEST_F(LiveView, DrawsMembersAndWhatHappenedInPlaceOnATerminal) {
     const std::string other_screen = "\x1b[?1049h";
     const std::string first_screen = "\x1b[?1049l";
     await_said("leader");
-    await_said("start etcd on replica 0");
+    await_said("start etcd on server 0");
     EXPECT_EQ(cluster().said().rfind(other_screen), cluster().said().find(other_screen));
     EXPECT_EQ(cluster().said().find("\x1b[2J"), std::string::npos) << "a cleared screen flickers";
     EXPECT_EQ(cluster().said().find(first_screen), std::string::npos);
@@ -60,7 +60,7 @@ TEST_F(LiveView, OfStatusShowsWhatHappensAndEndsWithoutTheCluster) {
     };
     await_shown("1 of 1 serves");
     cluster().kill_etcd(0);
-    await_shown("start etcd on replica 0");
+    await_shown("start etcd on server 0");
     for (const pid_t pid : processes_about(cluster().layout().home()))
         if (pid != watch.pid() &&
             text_of("/proc/" + std::to_string(pid) + "/cmdline").find("--watch") !=

@@ -111,7 +111,7 @@ TEST_F(Outliving, AfterAllOfQuorateWasKilledUpReattachesEtcdAndDownEndsIt) {
     kill_quorate();
     const Ran status = cluster().command({"status"});
     EXPECT_EQ(status.status, 3);
-    EXPECT_NE(status.err.find("etcd still runs without agents (replica 0)"), std::string::npos)
+    EXPECT_NE(status.err.find("etcd still runs without agents (server 0)"), std::string::npos)
         << status.err;
     cluster().stop_all();
     EXPECT_FALSE(alive(etcd));

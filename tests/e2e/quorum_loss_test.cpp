@@ -165,7 +165,7 @@ TEST_F(LongQuorumLoss, ThePlanNamesVolumesThatAreDamaged) {
     });
     cluster().await("both volumes in the plan", [&] { return plan()["unusable"].size() == 2; });
     const std::string printed = cluster().command({"recover", "plan"}).out;
-    EXPECT_NE(printed.find("left out: replica 2: "), std::string::npos) << printed;
+    EXPECT_NE(printed.find("left out: server 2: "), std::string::npos) << printed;
     EXPECT_NE(printed.find("no report from: none"), std::string::npos) << printed;
     recover_from(0);
 }

@@ -309,13 +309,13 @@ TEST_F(LongSalvage, CausesThatCanBeMendedComeFirstAndWithholdTheToken) {
         fs::rename(moved(replica), former_db(replica));
         if (replica == 1) fs::create_symlink(moved(1), moved(1));  // cannot be read, also by root
     });
-    EXPECT_THAT(status, HasSubstr("first check that the volume is mounted (replica 2); put the "
+    EXPECT_THAT(status, HasSubstr("first check that the volume is mounted (server 2); put the "
                                   "file named identity back"));
     EXPECT_THAT(last_line(status), HasSubstr("fix this error"));
     const Ran planned = recover({"plan"});
     EXPECT_EQ(planned.status, 5);
     EXPECT_THAT(planned.out, StartsWith("Look at this first"));
-    EXPECT_THAT(planned.out, HasSubstr("replica 1: its volume was not read"));
+    EXPECT_THAT(planned.out, HasSubstr("server 1: its volume was not read"));
     EXPECT_THAT(planned.out, EndsWith("--use replica-0/db\n"));
     EXPECT_THAT(planned.out, Not(HasSubstr("--approve")));
 
@@ -354,7 +354,7 @@ TEST_F(LongSalvage, ThePluginReadsEachPodAndUploadsTheBestSource) {
     disk::write_bytes(home / "no-pod-1", "");
     const Ran without = plugin({"plan"});
     EXPECT_EQ(without.status, 5);
-    EXPECT_THAT(without.out, HasSubstr("replica 1: its volume was not read")) << without.err;
+    EXPECT_THAT(without.out, HasSubstr("pod db-1: its volume was not read")) << without.err;
     fs::remove(home / "no-pod-1");
 
     const Ran planned = plugin({"plan"});

@@ -90,7 +90,7 @@ TEST_F(Kubectl, StatusExplainAndMembersDescribeALiveCluster) {
 
     std::string printed;
     await_output({"explain", "--last", "50"}, "healthy: 3 of 3", printed);
-    for (const char* replica : {"replica 0 event", "replica 1 event", "replica 2 event"})
+    for (const char* replica : {"pod q-0 event", "pod q-1 event", "pod q-2 event"})
         EXPECT_TRUE(has(printed, replica)) << printed;
 
     // Only the last two lines of the log.
@@ -109,7 +109,7 @@ TEST_F(Kubectl, StatusExplainAndMembersDescribeALiveCluster) {
                    "3 of 3 serve");
     });
     EXPECT_TRUE(has(cluster().must_kubectl({"exec", "q-1", "--", "quorate", "explain", "-v"}),
-                    "replica 1 event"));
+                    "pod q-1 event"));
 }
 
 TEST_F(Kubectl, AMissingRightToExecIsNamed) {
@@ -171,7 +171,7 @@ TEST_F(Kubectl, ALostMajorityIsRecoveredByPlanAndToken) {
     cluster().await("a plan", [&] {
         plan = quorate({"recover", "plan", "q"});
         EXPECT_FALSE(has(plan.err, "no agent answers")) << plan.err;
-        return plan.status == 0 && has(plan.out, "volumes lost: replicas 1, 2");
+        return plan.status == 0 && has(plan.out, "volumes lost: pods q-1, q-2");
     });
     EXPECT_TRUE(has(plan.out, "kubectl quorate recover apply q")) << plan.out;
     const Ran members = quorate({"members", "q"});
@@ -201,7 +201,7 @@ TEST_F(Kubectl, ALostMajorityWithReplicaZeroIsRebuiltFromTheLast) {
     Ran plan;
     cluster().await("a plan", [&] {
         plan = quorate({"recover", "plan", "q"});
-        return plan.status == 0 && has(plan.out, "volumes lost: replicas 0, 1");
+        return plan.status == 0 && has(plan.out, "volumes lost: pods q-0, q-1");
     });
     must_quorate({"recover", "apply", "q", "--approve", word_after(plan.out, "--approve")});
     cluster().await_steady(3);

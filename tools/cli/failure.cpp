@@ -3,6 +3,7 @@
 #include <iostream>
 
 #include "adapters/base/exit_code.hpp"
+#include "tools/cli/replica_names.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -59,7 +60,7 @@ int conclude(const Result<void>& done) {
 }
 
 void warn(const std::string& line) {
-    std::cerr << "quorate: warning: " + without_line_ends(line) + "\n" << std::flush;
+    std::cerr << "quorate: warning: " + with_names(without_line_ends(line)) + "\n" << std::flush;
 }
 
 tl::unexpected<Failure> from_cluster(Failure failure) {
@@ -68,7 +69,7 @@ tl::unexpected<Failure> from_cluster(Failure failure) {
 
 tl::unexpected<Failure> printed_now(const Failure& failure) {
     if (const std::string line = text_of(failure); !line.empty())
-        std::cerr << "quorate: " << line << std::endl;
+        std::cerr << "quorate: " << with_names(line) << std::endl;
     return already_printed(failure.cause);
 }
 

@@ -1,6 +1,7 @@
 #include "tools/cli/wrap.hpp"
 
 #include <sstream>
+#include "tools/cli/replica_names.hpp"
 
 namespace quorate::cli {
 
@@ -19,7 +20,7 @@ std::size_t width_of(std::string_view text) {
 std::string wrapped(std::string line, const std::string& text, std::size_t indent,
                     std::size_t width) {
     std::string lines;
-    std::istringstream words(text);
+    std::istringstream words(with_names(text));
     bool is_first = true;
     for (std::string word; words >> word; is_first = false) {
         if (!is_first && width_of(line) + 1 + width_of(word) > width) {

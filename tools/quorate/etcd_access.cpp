@@ -14,4 +14,14 @@ void add_etcd_access(const Verb& verb, backup::EtcdAccess& access) {
     user.needs("--endpoint").needs("--password-file");
 }
 
+std::vector<std::string> access_words(const agent::OwnersAccess& access) {
+    std::vector<std::string> words;
+    for (const auto& [option, value] :
+         {std::pair("--cacert", access.cacert), std::pair("--cert", access.cert),
+          std::pair("--cert-key", access.key), std::pair("--user", access.user),
+          std::pair("--password-file", access.password_file)})
+        if (!value.empty()) words.insert(words.end(), {option, value});
+    return words;
+}
+
 }  // namespace quorate::cli

@@ -1,12 +1,16 @@
-// The options with which a verb gets into the etcd that its --endpoint names.
+// The options with which a verb gets into an etcd that Quorate has not made.
 #pragma once
 
 #include "adapters/backup/member.hpp"
+#include "adapters/config/owners_etcd.hpp"
 #include "tools/cli/command_line.hpp"
 
 namespace quorate::cli {
 
 // --endpoint must have been added before.
 void add_etcd_access(const Verb& verb, backup::EtcdAccess& access);
+
+// The options of `quorate adopt` that name this access.
+std::vector<std::string> access_words(const agent::OwnersAccess& access);
 
 }  // namespace quorate::cli

@@ -15,11 +15,9 @@ std::vector<std::string> settings() {
     return keys;
 }
 
-const std::map<std::string, std::string> renamed_options = {{"--apply", "--approve"},
-                                                            {"--give-up", "--accept-loss"},
-                                                            {"--join-token", "--token"},
-                                                            {"--own", "--output"},
-                                                            {"--token", "--approve"}};
+const std::map<std::string, std::string> renamed_options = {
+    {"--apply", "--approve"}, {"--give-up", "--accept-loss"}, {"--join-token", "--token"},
+    {"--own", "--output"},    {"--token", "--approve"},       {"--yes", "--force"}};
 
 }  // namespace
 

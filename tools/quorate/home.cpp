@@ -9,11 +9,13 @@
 
 #include "adapters/base/files.hpp"
 #include "adapters/config/owners_etcd.hpp"
+#include "adapters/places/server/adopting.hpp"
 #include "adapters/places/server/directory.hpp"
 #include "adapters/process/recorded_process.hpp"
 #include "core/base/limits.hpp"
 #include "core/findings.hpp"
 #include "tools/cli/printable.hpp"
+#include "tools/cli/replica_names.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -153,6 +155,7 @@ Result<void> must_run(const machine::Layout& layout) {
     if (layout.is_of_up() && running_up(layout)) return {};
     QUORATE_TRY(must_have_joined(layout));
     if (running_server(layout)) return {};
+    name_servers(layout);
     const std::string up = start_command(layout);
     if (const std::string state = etcd_without_agents(layout); !state.empty())
         return is_down(state + "; start the agents with " + up +
@@ -215,6 +218,26 @@ Result<void> must_not_be_adopted(const machine::Layout& layout) {
         "start it, " +
             start_command(layout),
         layout.root());
+}
+
+void name_servers(const machine::Layout& layout) {
+    ReplicaNames all{"server", {}};
+    // Under `up`, a name belongs to the directory, also before and after it has a server.
+    for (Ordinal replica{0}; layout.is_of_up() && replica.value < limits::replicas_max;
+         ++replica.value)
+        all.names[replica] = std::to_string(replica.value);
+    if (const auto accepted = layout.is_of_up() ? std::nullopt : servers::accepted_proposal(layout))
+        for (const auto& [replica, server] : accepted->state.servers) {
+            all.names[replica] = server.name;
+            if (server.admission != replica.value + 1)
+                all.caveat += (all.caveat.empty() ? "" : ", ") + server.name;
+        }
+    if (!all.caveat.empty())
+        all.caveat =
+            "These servers may have joined in place of others, whose events then bear "
+            "their names: " +
+            all.caveat;
+    use_replica_names(std::move(all));
 }
 
 std::string subject_of(const machine::Layout& layout) {

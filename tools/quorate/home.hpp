@@ -56,6 +56,9 @@ bool awaits_rejoining(const machine::Layout& layout);
 // Refused: the sandbox of that service keeps it from writing at this absolute path.
 Result<void> check_service_can_write(const machine::Layout& layout, const std::string& path);
 
+// From now on, output names the replicas by their servers (tools/cli/replica_names.hpp).
+void name_servers(const machine::Layout& layout);
+
 // What a person starts and stops here: "this server", or "the cluster" under `up`.
 std::string subject_of(const machine::Layout& layout);
 // What a person types to start the agents of this directory.

@@ -15,10 +15,11 @@
 #include "adapters/status/merge.hpp"
 #include "core/rules/backup/choice.hpp"
 #include "tools/cli/printable.hpp"
+#include "tools/cli/replica_names.hpp"
 #include "tools/quorate/accept_loss.hpp"
 #include "tools/quorate/print/render.hpp"
-#include "tools/quorate/remote/restores.hpp"
 #include "tools/quorate/restore/apply.hpp"
+#include "tools/quorate/restore/restores.hpp"
 #include "tools/quorate/restore/source.hpp"
 #include "tools/quorate/salvage_plan.hpp"
 
@@ -175,7 +176,7 @@ Result<void> print_salvage_plan(Remote& target, const SalvageArguments& argument
             const auto agreed = chosen ? consent_to(plan, *chosen, arguments) : Result<void>();
             if (!agreed) chosen = nullptr;
             if (!printed(arguments.format, json_of(plan, chosen)))
-                std::cout << render(plan, chosen, commands) << std::flush;
+                std::cout << with_names(render(plan, chosen, commands)) << std::flush;
             if (chosen != nullptr) return {};
             if (!agreed) return agreed;
             if (plan.ranking.empty())

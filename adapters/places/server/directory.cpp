@@ -30,13 +30,24 @@ Result<std::vector<std::string>> entries_of_server(const machine::Layout& layout
     return names;
 }
 
-Result<std::filesystem::path> set_entries_aside(const machine::Layout& layout,
-                                                const std::string& reason,
-                                                bool keeps_volume = false) {
+// Under `up` a person may give a volume, or its etcd, a disk of its own before the first start.
+bool has_own_disk(const machine::Layout& layout, const std::filesystem::path& volume) {
+    std::error_code unreadable;
+    return !on_one_mount(layout.root(), volume) || !on_one_mount(layout.root(), volume / "etcd") ||
+           std::filesystem::is_symlink(volume / "etcd", unreadable);
+}
+
+enum class AsideReason { unfinished, removed };
+
+// The next agent of a volume that stays finds out whether its data is current.
+Result<std::filesystem::path> set_entries_aside(const machine::Layout& layout, AsideReason why) {
+    const std::string reason = why == AsideReason::removed ? "removed" : "unfinished";
     delete_abandoned_scratch(layout.root());
     std::vector<std::string> names = QUORATE_TRY(entries_of_server(layout));
-    if (keeps_volume)
-        std::erase_if(names, [](const std::string& name) { return name.starts_with("replica-"); });
+    std::erase_if(names, [&](const std::string& name) {
+        return layout.is_of_up() && name.starts_with("replica-") &&
+               (why == AsideReason::unfinished || has_own_disk(layout, layout.root() / name));
+    });
     if (names.empty()) return std::filesystem::path();
     // The lock is in this one, and keeps other processes away only while they can find it.
     std::stable_partition(names.begin(), names.end(), [&](const std::string& name) {
@@ -79,9 +90,7 @@ Result<void> fill_directory(const machine::Layout& layout, const machine::FileCh
     QUORATE_TRY(make_directory(filled.cluster()));
     QUORATE_TRY(fill(filled));
 
-    // Under `up` a volume may be a disk of its own. The agent finds out whether its data is
-    // current.
-    QUORATE_TRY(set_entries_aside(layout, "unfinished", layout.is_of_up()));
+    QUORATE_TRY(set_entries_aside(layout, AsideReason::unfinished));
     QUORATE_TRY(unmark(layout));
     for (const char* name : {"pki", "backup", "cluster"})
         if (present(scratch / name))
@@ -102,7 +111,7 @@ bool is_marked_as_removed(const machine::Layout& layout) {
 Result<void> unmark(const machine::Layout& layout) { return remove_tree(removal_mark(layout)); }
 
 Result<std::filesystem::path> set_stopped_server_aside(const machine::Layout& layout) {
-    if (!present(layout.cluster())) return set_entries_aside(layout, "removed");
+    if (!present(layout.cluster())) return set_entries_aside(layout, AsideReason::removed);
     const machine::FileLock lock = QUORATE_TRY(machine::FileLock::attempt(layout.run_lock()));
     return set_server_aside(layout, lock);
 }
@@ -113,7 +122,7 @@ Result<std::filesystem::path> set_server_aside(const machine::Layout& layout,
         QUORATE_TRY(forget_membership(server->options.config_dir));
         QUORATE_TRY(end_leftovers(layout));
     }
-    return set_entries_aside(layout, "removed");
+    return set_entries_aside(layout, AsideReason::removed);
 }
 
 Result<void> end_leftover_agents(const machine::Layout& layout) {

@@ -339,7 +339,7 @@ TEST_P(FrozenDisk, IsNotReadyAndNoOtherMemberIsRestartedMeanwhile) {
     expect_not_ready(2);
     const std::string waited =
         cluster().command({"wait", "--for", "steady", "--timeout", "3s"}).err;
-    for (const char* words : {"waits for replica 2 to be healthy", "disk is not responding"})
+    for (const char* words : {"waits for server 2 to be healthy", "disk is not responding"})
         EXPECT_NE(waited.find(words), std::string::npos) << waited;
     ASSERT_EQ(run({"fsfreeze", "--unfreeze", mounts.front()}).status, 0);
     cluster().await_steady(3);
@@ -361,7 +361,7 @@ TEST_P(FrozenDisk, IsNamedWhileDownWaitsForIt) {
     const fs::path said = scratch / "down.log";
     test::Process down({quorate_binary(), "down", "--dir", root}, said);
     cluster().await("down to name the disk", [&] {
-        return text_of(said).find("replica 2 cannot stop, because its disk") != std::string::npos;
+        return text_of(said).find("server 2 cannot stop, because its disk") != std::string::npos;
     });
     ASSERT_EQ(run({"fsfreeze", "--unfreeze", mounts.front()}).status, 0);
     down.await_exit();

@@ -149,7 +149,7 @@ TEST_F(OwnDisk, ReplicasComeBackOnTheirDisksAndOldDataGivesWay) {
     fs::remove(etcd_of(2) / "ballast");
     const Ran purged = cluster().command({"set-aside", "purge", "--older-than", "0s"});
     EXPECT_EQ(purged.status, 0) << purged.err;
-    EXPECT_EQ(cluster().command({"set-aside", "list"}).out, "nothing is set aside\n");
+    EXPECT_EQ(cluster().command({"set-aside", "list", "--output", "json"}).out, "[]\n");
 }
 
 TEST_F(OwnDisk, OneThatIsFullOfLeftoversIsEmptiedAndFilledAnew) {

@@ -38,7 +38,7 @@ TEST_F(OperatedServers, ReloadWithoutARestartOfEtcdAndChangeASettingTogether) {
 
     at('b').must({"set", "quota=3GiB"});
     EXPECT_NE(arguments_of_etcd(at('a')).find("3221225472"), std::string::npos);
-    EXPECT_NE(at('b').must({"explain", "--replica", "0"}).find("replica 0"), std::string::npos);
+    EXPECT_NE(at('b').must({"explain", "--replica", "0"}).find("server a"), std::string::npos);
     expect_no_write_lost();
 }
 

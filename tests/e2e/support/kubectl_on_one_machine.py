@@ -25,7 +25,7 @@ def get(kind):
     if kind == "statefulsets":
         return {"items": [statefulset]}
     if kind == "configmap":
-        return {"data": {"record.json": (home / "cluster/record.json").read_text()}}
+        return {"data": {"record.json": (home / "server-0/cluster/record.json").read_text()}}
     if kind == "pods":
         names = [f"db-{i}" for i in range(3) if not (home / f"no-pod-{i}").exists()]
         return {"items": [{"metadata": {"name": name}, "status": {"phase": "Running"}} for name in names]}

@@ -4,10 +4,10 @@
 #include "adapters/status/status_json.hpp"
 #include "tests/unit/cli/healthy_agents.hpp"
 #include "tools/quorate/kubernetes/picture.hpp"
-#include "tools/quorate/kubernetes/plugin.hpp"
 #include "tools/quorate/kubernetes/policy.hpp"
 #include "tools/quorate/kubernetes/roster.hpp"
-#include "tools/quorate/remote/words.hpp"
+#include "tools/quorate/plugin/plugin.hpp"
+#include "tools/quorate/print/kubectl_words.hpp"
 
 namespace quorate::cli::kubectl {
 namespace {

@@ -19,10 +19,11 @@
 #include "core/rules/adoption.hpp"
 #include "core/rules/etcd_versions.hpp"
 #include "core/rules/migration_mark.hpp"
-#include "tools/quorate/adopt/first_snapshot.hpp"
+#include "tools/quorate/etcd_access.hpp"
 #include "tools/quorate/home.hpp"
+#include "tools/quorate/places/server.hpp"
 #include "tools/quorate/remote/await.hpp"
-#include "tools/quorate/remote/server.hpp"
+#include "tools/quorate/restore/first_snapshot.hpp"
 #include "tools/quorate/server/start.hpp"
 
 namespace quorate::cli {
@@ -494,16 +495,6 @@ class MemberAdoption {
 };
 
 }  // namespace
-
-std::vector<std::string> access_words(const agent::OwnersAccess& access) {
-    std::vector<std::string> words;
-    for (const auto& [option, value] :
-         {std::pair("--cacert", access.cacert), std::pair("--cert", access.cert),
-          std::pair("--cert-key", access.key), std::pair("--user", access.user),
-          std::pair("--password-file", access.password_file)})
-        if (!value.empty()) words.insert(words.end(), {option, value});
-    return words;
-}
 
 std::vector<std::string> run_words(const EtcdUnit& unit, const machine::Layout& layout) {
     return {installed_program(), "adopt", "run", "--unit", unit.name(), "--dir", layout.root()};

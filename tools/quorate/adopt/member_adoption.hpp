@@ -19,9 +19,6 @@ struct AdoptionRequest {
     Span timeout = {};  // for the whole of it, and once more for the way back
 };
 
-// The options of `quorate adopt` that name this access.
-std::vector<std::string> access_words(const agent::OwnersAccess& access);
-
 // `quorate adopt run` for this unit, without those options.
 std::vector<std::string> run_words(const EtcdUnit& unit, const machine::Layout& layout);
 

@@ -11,6 +11,7 @@
 #include "adapters/places/server/adopting.hpp"
 #include "adapters/places/server/directory.hpp"
 #include "tools/quorate/adopt/member_adoption.hpp"
+#include "tools/quorate/etcd_access.hpp"
 #include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/server/install.hpp"
 

@@ -3,8 +3,8 @@
 #pragma once
 
 #include "tools/cli/failure.hpp"
-#include "tools/quorate/adopt/unit.hpp"
 #include "tools/quorate/server/start.hpp"
+#include "tools/quorate/systemd/etcd_unit.hpp"
 
 namespace quorate::cli {
 

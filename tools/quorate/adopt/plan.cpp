@@ -16,8 +16,8 @@
 #include "adapters/places/server/directory.hpp"
 #include "adapters/process/etcd_binary.hpp"
 #include "core/rules/etcd_versions.hpp"
-#include "tools/quorate/checkup/check.hpp"
 #include "tools/quorate/home.hpp"
+#include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/target.hpp"
 #include "tools/quorate/server/start.hpp"
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "core/rules/checkup/adoptable.hpp"
-#include "tools/quorate/adopt/unit.hpp"
+#include "tools/quorate/systemd/etcd_unit.hpp"
 
 namespace quorate::cli {
 

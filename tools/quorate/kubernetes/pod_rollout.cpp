@@ -8,7 +8,7 @@
 #include "adapters/json/field.hpp"
 #include "adapters/kube/stuck_pods.hpp"
 #include "adapters/status/findings.hpp"
-#include "tools/quorate/kubernetes/unfinished_change.hpp"
+#include "tools/quorate/remote/unfinished_change.hpp"
 
 namespace quorate::cli::kubectl {
 namespace {

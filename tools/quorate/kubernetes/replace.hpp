@@ -5,9 +5,9 @@
 #pragma once
 
 #include "tools/quorate/kubernetes/policy.hpp"
-#include "tools/quorate/kubernetes/unfinished_change.hpp"
 #include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/remote/cluster.hpp"
+#include "tools/quorate/remote/unfinished_change.hpp"
 
 namespace quorate::cli::kubectl {
 

@@ -4,6 +4,7 @@
 #include <sstream>
 
 #include "tools/cli/printable.hpp"
+#include "tools/cli/replica_names.hpp"
 #include "tools/cli/wrap.hpp"
 #include "tools/quorate/print/render.hpp"
 
@@ -54,7 +55,8 @@ std::vector<std::string> render_events(std::vector<LiveEvent> events) {
     for (auto first = events.begin(); first != events.end();) {
         const auto next = std::find_if(
             first, events.end(), [&](const LiveEvent& event) { return event.text != first->text; });
-        lines.push_back(render_time(first->at).substr(0, clock_width) + " " + first->text +
+        lines.push_back(render_time(first->at).substr(0, clock_width) + " " +
+                        with_names(first->text) +
                         (next - first > 1 ? " (" + std::to_string(next - first) + " times)" : ""));
         first = next;
     }

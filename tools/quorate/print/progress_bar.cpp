@@ -8,8 +8,8 @@
 #include "adapters/clock/clock.hpp"
 #include "adapters/object_store/retrying_client.hpp"
 #include "tools/cli/printable.hpp"
+#include "tools/quorate/print/kubectl_words.hpp"
 #include "tools/quorate/print/terminal.hpp"
-#include "tools/quorate/remote/words.hpp"
 
 namespace quorate::cli {
 namespace {

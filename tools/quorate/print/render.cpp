@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "adapters/json/text.hpp"
+#include "tools/cli/replica_names.hpp"
 #include "tools/cli/wrap.hpp"
 
 namespace quorate::cli {
@@ -50,9 +51,9 @@ std::string render_time(Instant at) {
 }
 
 std::string render_line(const Explained& decision, Ordinal replica) {
-    return render_time(decision.at) + " replica " + std::to_string(replica.value) + " #" +
-           std::to_string(decision.seq.value) + "  " +
-           (decision.reason.empty() ? decision.observation : decision.reason);
+    return with_names(render_time(decision.at) + " replica " + std::to_string(replica.value) +
+                      " #" + std::to_string(decision.seq.value) + "  " +
+                      (decision.reason.empty() ? decision.observation : decision.reason));
 }
 
 std::string render_whole(const Explained& decision, Ordinal replica, std::size_t columns) {
@@ -70,7 +71,7 @@ std::string render_whole(const Explained& decision, Ordinal replica, std::size_t
     if (!decision.reason.empty()) text += wrapped(label, decision.reason, label.size(), columns);
     for (const std::string& command : decision.commands)
         text += "    command   " + command + "\n";
-    return text;
+    return with_names(text);
 }
 
 Json as_json(const Explained& decision, Ordinal replica) {
@@ -78,6 +79,13 @@ Json as_json(const Explained& decision, Ordinal replica) {
             {"at_us", decision.at.us},      {"observation", decision.observation},
             {"rules", decision.rules},      {"reason", decision.reason},
             {"commands", decision.commands}};
+}
+
+nlohmann::json findings_json(const std::vector<checkup::Finding>& findings) {
+    nlohmann::json list = nlohmann::json::array();
+    for (const auto& [check, evidence, next_step] : findings)
+        list.push_back({{"check", check}, {"evidence", evidence}, {"next_step", next_step}});
+    return list;
 }
 
 }  // namespace quorate::cli

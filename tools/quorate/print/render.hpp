@@ -7,6 +7,7 @@
 
 #include "adapters/base/wording.hpp"
 #include "adapters/status/explained.hpp"
+#include "core/rules/checkup/checkup.hpp"
 
 namespace quorate::cli {
 
@@ -17,6 +18,7 @@ std::string render_line(const Explained& decision, Ordinal replica);
 std::string render_whole(const Explained& decision, Ordinal replica, std::size_t columns);
 
 nlohmann::json as_json(const Explained& decision, Ordinal replica);
+nlohmann::json findings_json(const std::vector<checkup::Finding>& findings);
 
 // Columns with two spaces between them.
 std::string render_table(const std::vector<std::vector<std::string>>& rows);

@@ -8,8 +8,9 @@
 #include "core/rules/etcd_versions.hpp"
 #include "core/rules/quorum.hpp"
 #include "core/rules/slow_disks.hpp"
+#include "tools/cli/replica_names.hpp"
+#include "tools/quorate/print/kubectl_words.hpp"
 #include "tools/quorate/print/render.hpp"
-#include "tools/quorate/remote/words.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -231,13 +232,13 @@ std::string render_operation(const agent::ClusterStatus& status) {
     const agent::OperationReport& report = *status.operation;
     const Operation& operation = report.operation;
     if (operation.stage == OperationStage::failed)
-        return "last operation: " + operation.title + ": " + report.step + "\n";
+        return with_names("last operation: " + operation.title + ": " + report.step + "\n");
     if (has_ended(operation)) return "";
     std::string text = "operation: " + operation.title + "\n  " + progress_text(report) + "\n";
     if (!operation.failure.empty()) text += "  because " + operation.failure + "\n";
     if (report.can_be_cancelled)
         text += "  to cancel: " + command_line(status.prompt, {ActionKind::abort_operation}) + "\n";
-    return text;
+    return with_names(text);
 }
 
 std::string render_problems(const std::vector<Finding>& problems, const agent::Prompt& prompt,
@@ -251,7 +252,7 @@ std::string render_problems(const std::vector<Finding>& problems, const agent::P
         if (!one.doing.empty()) text += "  Quorate: " + one.doing + "\n";
         text += shared_next_steps(alike, prompt);
     }
-    return text;
+    return with_names(text);
 }
 
 std::string render_unresolved(const MemberReports& members) {
@@ -428,7 +429,7 @@ std::string render_status(const agent::ClusterStatus& status, Colour colour,
     if (const auto& last = status.last_decision; last && detail == Detail::verbose)
         text += "last decision: " + named({last->replica}) + " #" +
                 std::to_string(last->event.value) + "  " + or_dash(last->reason) + "\n";
-    return text + render_problems(status.problems, status.prompt, colour);
+    return with_names(text) + render_problems(status.problems, status.prompt, colour);
 }
 
 }  // namespace quorate::cli

@@ -7,7 +7,7 @@
 #include "adapters/questions/downloads.hpp"
 #include "adapters/questions/records.hpp"
 #include "tools/cli/wrap.hpp"
-#include "tools/quorate/verbs/whole_journal.hpp"
+#include "tools/quorate/remote/whole_journal.hpp"
 
 namespace quorate::cli {
 namespace {

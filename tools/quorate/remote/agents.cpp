@@ -53,11 +53,12 @@ bool name_failing_disk(Finding& problem, const machine::Layout& layout) {
     return true;
 }
 
-ClusterStatus cluster_status(const machine::Layout& layout, const agent::Known& known,
-                             const std::vector<AgentStatus>& answers) {
+ClusterStatus cluster_status(const machine::Layout& layout, const agent::Prompt& prompt,
+                             const agent::Known& known, const std::vector<AgentStatus>& answers) {
     ClusterStatus status = merge(known, answers);
-    status.prompt = agent::prompt_on_machine(layout.root());
-    status.backup_step = "to turn it on: quorate backup enable STORE" + in_dir(layout);
+    status.prompt = prompt;
+    status.backup_step =
+        "to turn it on: " + command_line(prompt, agent::verb_action({"backup", "enable", "STORE"}));
     if (!status.backup.known) status.backup = backup_by_file(layout);
     return status;
 }

@@ -21,8 +21,8 @@ using agent::ask_status;
 using agent::reachable;
 
 // Merges the answers with what the directory says of the backup.
-ClusterStatus cluster_status(const machine::Layout& layout, const agent::Known& known,
-                             const std::vector<AgentStatus>& answers);
+ClusterStatus cluster_status(const machine::Layout& layout, const agent::Prompt& prompt,
+                             const agent::Known& known, const std::vector<AgentStatus>& answers);
 
 // Gives the problem of a silent agent on this machine its cause. False: the disk is not that.
 bool name_failing_disk(Finding& problem, const machine::Layout& layout);

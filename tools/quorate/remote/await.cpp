@@ -9,6 +9,7 @@
 #include "adapters/clock/clock.hpp"
 #include "adapters/config/settings.hpp"
 #include "adapters/status/findings.hpp"
+#include "tools/cli/replica_names.hpp"
 #include "tools/quorate/print/status_text.hpp"
 #include "tools/quorate/remote/remote.hpp"
 
@@ -73,7 +74,7 @@ void Progress::show_step(const agent::OperationReport& report) {
     if (clock::since_boot() < quiet_until_) shown.waits_for.clear();
     const std::string line = report.operation.title + ": " + agent::progress_text(shown);
     if (!last_step_.starts_with(line)) {
-        steps_ << line << std::endl;
+        steps_ << with_names(line) << std::endl;
         last_step_ = line;
         quiet_until_ = clock::since_boot() + quiet_for;
     }
@@ -101,7 +102,7 @@ void Progress::show_problems(const ClusterStatus& status) {
         if (!shown_.insert(line).second) continue;
         // Most problems pass by themselves, as in any restart, and need no next step.
         if (one.topic < Topic::quorum)
-            std::cerr << line << std::endl;
+            std::cerr << with_names(line) << std::endl;
         else
             std::cerr << render_problems({one}, status.prompt, Colour::none);
         quiet_until_ = clock::since_boot() + quiet_for;

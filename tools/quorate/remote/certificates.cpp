@@ -28,6 +28,16 @@ Result<std::string> renew_certificates(const Remote& target) {
            "and client.key can use them until they expire\n";
 }
 
+const char* title_of_step(pki::CaRollout step) {
+    return step == pki::CaRollout::begin ? "CA rotation: trust the new CA"
+                                         : "CA rotation: stop trusting the old CA";
+}
+
+bool is_ca_rotation(const Operation& operation) {
+    return operation.title == title_of_step(pki::CaRollout::begin) ||
+           operation.title == title_of_step(pki::CaRollout::finish);
+}
+
 std::string files_for_clients(const std::filesystem::path& folder) {
     return "clients with their own copies of the certificates now need:\n  " +
            (folder / "ca.crt").string() + "   both CAs\n  " + (folder / "client.crt").string() +

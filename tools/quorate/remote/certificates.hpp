@@ -41,6 +41,10 @@ class CaStore {
     virtual std::string for_clients() const = 0;
 };
 
+// Of the rolling restart for this step of a CA rotation.
+const char* title_of_step(pki::CaRollout step);
+bool is_ca_rotation(const Operation& operation);
+
 // CaStore::for_clients() of a folder.
 std::string files_for_clients(const std::filesystem::path& folder);
 

@@ -17,7 +17,7 @@
 #include "adapters/questions/questions.hpp"
 #include "core/base/limits.hpp"
 #include "tools/quorate/home.hpp"
-#include "tools/quorate/kubernetes/unfinished_change.hpp"
+#include "tools/quorate/remote/unfinished_change.hpp"
 
 namespace quorate::cli::kubectl {
 namespace {

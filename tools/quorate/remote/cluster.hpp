@@ -14,9 +14,9 @@
 #include "adapters/status/agent_status.hpp"
 #include "core/base/ids.hpp"
 #include "tools/cli/command_line.hpp"
+#include "tools/quorate/print/kubectl_words.hpp"
 #include "tools/quorate/remote/child.hpp"
 #include "tools/quorate/remote/forward.hpp"
-#include "tools/quorate/remote/words.hpp"
 
 namespace quorate::cli::kubectl {
 

@@ -11,8 +11,8 @@
 #include <csignal>
 
 #include "adapters/base/spawn.hpp"
+#include "tools/quorate/print/kubectl_words.hpp"
 #include "tools/quorate/remote/child.hpp"
-#include "tools/quorate/remote/words.hpp"
 
 namespace quorate::cli::kubectl {
 namespace {

@@ -8,9 +8,9 @@
 #include "adapters/config/settings.hpp"
 #include "adapters/status/status_json.hpp"
 #include "tools/quorate/remote/await.hpp"
+#include "tools/quorate/remote/certificates.hpp"
 #include "tools/quorate/remote/last_words.hpp"
 #include "tools/quorate/remote/remote.hpp"
-#include "tools/quorate/rollout/ca_rotation.hpp"
 
 namespace quorate::cli {
 namespace {

@@ -1,8 +1,8 @@
-// A cluster as a command sees it, wherever it runs: on servers (server.hpp), around this pod
-// (pod.hpp), or behind kubectl (by_kubectl.hpp). A verb that is written against a Remote works in
+// A cluster as a command sees it, wherever it runs: on servers, around this pod, or behind kubectl
+// (tools/quorate/places). A verb that is written against a Remote works in
 // all of them. It asks the agent or the volume of a replica with ask()
 // (adapters/questions/questions.hpp). What only some verbs need is in parts of its own:
-// certificates.hpp, restores.hpp and tools/quorate/clients/clients.hpp.
+// certificates.hpp, tools/quorate/restore/restores.hpp and tools/quorate/clients/clients.hpp.
 //
 //     const auto target = QUORATE_TRY(find_remote(arguments, Needs::agents));
 //     const ClusterStatus status = QUORATE_TRY(target->status());

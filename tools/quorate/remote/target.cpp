@@ -3,8 +3,9 @@
 #include <iostream>
 
 #include "adapters/json/text.hpp"
+#include "tools/cli/replica_names.hpp"
 #include "tools/quorate/home.hpp"
-#include "tools/quorate/remote/words.hpp"
+#include "tools/quorate/print/kubectl_words.hpp"
 
 namespace quorate::cli {
 
@@ -35,6 +36,13 @@ std::vector<Replica> chosen_replicas(const Remote& target, const TargetArguments
         if (std::to_string(one.ordinal.value) == *arguments.replica) return {one};
     std::erase_if(replicas, [&](const Replica& one) { return one.host != *arguments.replica; });
     return replicas;
+}
+
+void name_pods(const std::string& statefulset) {
+    ReplicaNames all{"pod", {}};
+    for (Ordinal replica{0}; replica.value < limits::replicas_max; ++replica.value)
+        all.names[replica] = statefulset + "-" + std::to_string(replica.value);
+    use_replica_names(std::move(all));
 }
 
 std::string word_for_replica(const Replica& replica) {

@@ -18,7 +18,6 @@
 #include "adapters/config/backup_settings.hpp"
 #include "tools/cli/command_line.hpp"
 #include "tools/quorate/remote/remote.hpp"
-#include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {
 
@@ -50,6 +49,8 @@ class Locator {
     virtual Result<bool> run_at_store(std::vector<std::string> words) const = 0;
 };
 
+using NewLocator = std::unique_ptr<Locator> (*)();
+
 struct TargetArguments {
     explicit TargetArguments(NewLocator new_locator) : locator(new_locator()) {}
 
@@ -70,6 +71,9 @@ inline constexpr const char* journal_call_timeout = "5m";
 
 // The one that --replica names, or else all.
 std::vector<Replica> chosen_replicas(const Remote& target, const TargetArguments& arguments);
+
+// From now on, output names the replicas by the pods of this StatefulSet.
+void name_pods(const std::string& statefulset);
 
 // As --replica takes them: "b", and "a, b, c".
 std::string word_for_replica(const Replica& replica);

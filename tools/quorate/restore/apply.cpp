@@ -7,10 +7,11 @@
 
 #include "adapters/seed/consent.hpp"
 #include "adapters/status/merge.hpp"
+#include "tools/cli/replica_names.hpp"
 #include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/remote/last_words.hpp"
 #include "tools/quorate/remote/operation.hpp"
-#include "tools/quorate/remote/restores.hpp"
+#include "tools/quorate/restore/restores.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -81,12 +82,12 @@ Result<Ordinal> upload_to_seed(const Restores& restores, std::vector<SeedCandida
         return !restores.can_upload_to(one.place.seed);
     });
     for (const SeedCandidate& one : candidates) {
-        std::cout << "copying the snapshot to replica " << one.place.seed.value << std::endl;
+        std::cout << "copying the snapshot to " << with_names(named({one.place.seed})) << std::endl;
         const auto sent = restores.upload(one.place, id, plan);
         if (sent) return one.place.seed;
         if (!is_fault_of_volume(sent.error()) || &one == &candidates.back())
             return tl::unexpected(sent.error());
-        std::cout << "replica " << one.place.seed.value << " cannot take it: " << sent.error().what
+        std::cout << with_names(named({one.place.seed})) << " cannot take it: " << sent.error().what
                   << std::endl;
     }
     return unavailable("no replica can take the snapshot", "");

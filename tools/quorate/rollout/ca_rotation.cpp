@@ -15,11 +15,6 @@ namespace {
 using pki::CaRollout;
 using pki::RolloutPoint;
 
-const char* title_of_step(CaRollout step) {
-    return step == CaRollout::begin ? "CA rotation: trust the new CA"
-                                    : "CA rotation: stop trusting the old CA";
-}
-
 std::string command_for(const Remote& target, CaRollout step) {
     return target.command("certificates rotate",
                           step == CaRollout::begin ? " --ca" : " --ca --finish");
@@ -104,11 +99,6 @@ Result<void> rotate_ca(Remote& target, CaStore& store, CaRollout step, Span time
                   << "once all clients have restarted with the new files, run: "
                   << command_for(target, CaRollout::finish) << std::endl;
     return {};
-}
-
-bool is_ca_rotation(const Operation& operation) {
-    return operation.title == title_of_step(CaRollout::begin) ||
-           operation.title == title_of_step(CaRollout::finish);
 }
 
 }  // namespace quorate::cli

@@ -15,6 +15,4 @@ namespace quorate::cli {
 // Prints each step. `timeout` is that of watch_operation().
 Result<void> rotate_ca(Remote& target, CaStore& store, pki::CaRollout step, Span timeout);
 
-bool is_ca_rotation(const Operation& operation);
-
 }  // namespace quorate::cli

@@ -11,10 +11,10 @@
 #include "adapters/places/server/directory.hpp"
 #include "adapters/places/server/server.hpp"
 #include "adapters/process/etcd_binary.hpp"
+#include "tools/quorate/places/server.hpp"
 #include "tools/quorate/remote/await.hpp"
-#include "tools/quorate/remote/server.hpp"
 #include "tools/quorate/server/roster.hpp"
-#include "tools/quorate/server/service.hpp"
+#include "tools/quorate/systemd/service.hpp"
 
 namespace quorate::cli {
 namespace {

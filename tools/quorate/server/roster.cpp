@@ -11,9 +11,9 @@
 #include "adapters/servers/network.hpp"
 #include "core/consensus/give_up.hpp"
 #include "tools/quorate/home.hpp"
+#include "tools/quorate/places/server.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/await.hpp"
-#include "tools/quorate/remote/server.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -80,8 +80,7 @@ Result<void> await_set_aside(const machine::Layout& layout, Span timeout) {
 Result<void> list_servers(const machine::Layout& layout, const std::string& format) {
     const auto view = QUORATE_TRY(current_view(layout));
     nlohmann::json all = nlohmann::json::array();
-    std::vector<std::vector<std::string>> table{
-        {"NAME", "REPLICA", "ADDRESS", "ANSWERS", "RECORD"}};
+    std::vector<std::vector<std::string>> table{{"NAME", "REPLICA", "ADDRESS", "ANSWERS", "STATE"}};
     for (const auto& [replica, server] : view.state->servers) {
         const std::string* known = view.addresses.find(replica);
         const std::string address = known == nullptr ? "" : *known;
@@ -97,8 +96,8 @@ Result<void> list_servers(const machine::Layout& layout, const std::string& form
         table.push_back({server.name, std::to_string(replica.value),
                          address.empty() ? "-" : address, answers ? "yes" : "no",
                          is_leaving    ? "is being removed"
-                         : is_acceptor ? "counts for a majority"
-                                       : "counts once its member votes"});
+                         : is_acceptor ? "voter"
+                                       : "joining"});
     }
     if (!printed({format}, all)) std::cout << render_table(table) << std::flush;
     return {};
@@ -133,11 +132,14 @@ Result<void> remove_server(const machine::Layout& layout, const std::string& nam
                                                        " still has its member; its removal goes "
                                                        "on. See " +
                                                        target.command("status"));
+    // Servers that were given up are still desired, and have no vote.
+    const auto left = servers::ask_view(layout);
     std::cout << "server " << name
               << (present(layout.adopted_members())
                       ? " is removed; run quorate adopt undo on its machine: "
                       : " is removed, and sets its data aside when it learns of that: ")
-              << servers::tolerance_of(after->desired.size())
+              << servers::tolerance_of(static_cast<std::uint32_t>(left ? left->acceptors.size()
+                                                                       : after->desired.size()))
               << "\nAnyone with its files can still read and change all data and settings, and "
                  "would receive a new token and CA too. If others may have them, FIRST let only "
                  "the remaining servers reach "

@@ -21,8 +21,8 @@
 #include "adapters/servers/network.hpp"
 #include "core/rules/etcd_versions.hpp"
 #include "tools/quorate/accept_loss.hpp"
-#include "tools/quorate/adopt/member_adoption.hpp"
-#include "tools/quorate/server/service.hpp"
+#include "tools/quorate/etcd_access.hpp"
+#include "tools/quorate/systemd/service.hpp"
 
 namespace quorate::cli {
 namespace {

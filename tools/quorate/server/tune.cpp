@@ -5,9 +5,9 @@
 #include "adapters/backup/member.hpp"
 #include "core/rules/slow_disks.hpp"
 #include "tools/quorate/home.hpp"
+#include "tools/quorate/places/server_rollout.hpp"
 #include "tools/quorate/remote/agents.hpp"
 #include "tools/quorate/remote/operation.hpp"
-#include "tools/quorate/rollout/request.hpp"
 
 namespace quorate::cli {
 namespace {

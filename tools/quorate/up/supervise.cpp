@@ -18,8 +18,8 @@
 #include "adapters/process/log_file.hpp"
 #include "adapters/process/recorded_process.hpp"
 #include "tools/cli/printable.hpp"
-#include "tools/quorate/print/live.hpp"
-#include "tools/quorate/remote/server.hpp"
+#include "tools/quorate/places/server.hpp"
+#include "tools/quorate/remote/live.hpp"
 
 namespace quorate::cli {
 namespace {

@@ -14,6 +14,7 @@
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/adopt/member_adoption.hpp"
 #include "tools/quorate/adopt/new_member.hpp"
+#include "tools/quorate/etcd_access.hpp"
 #include "tools/quorate/print/output.hpp"
 #include "tools/quorate/server/install.hpp"
 #include "tools/quorate/server/start.hpp"

@@ -4,8 +4,9 @@
 
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/home.hpp"
-#include "tools/quorate/remote/pod.hpp"
-#include "tools/quorate/remote/server.hpp"
+#include "tools/quorate/places/pod.hpp"
+#include "tools/quorate/places/server.hpp"
+#include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {
 namespace {

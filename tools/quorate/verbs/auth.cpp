@@ -10,6 +10,7 @@
 #include "tools/quorate/clients/programs.hpp"
 #include "tools/quorate/clients/session.hpp"
 #include "tools/quorate/remote/target.hpp"
+#include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {
 namespace {

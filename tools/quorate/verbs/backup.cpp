@@ -10,8 +10,8 @@
 #include "adapters/places/machine/backup_setup.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/home.hpp"
+#include "tools/quorate/places/server.hpp"
 #include "tools/quorate/remote/await.hpp"
-#include "tools/quorate/remote/server.hpp"
 #include "tools/quorate/restore/source.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 

@@ -26,10 +26,11 @@
 #include "tools/quorate/accept_loss.hpp"
 #include "tools/quorate/etcd_access.hpp"
 #include "tools/quorate/home.hpp"
+#include "tools/quorate/places/local.hpp"
 #include "tools/quorate/remote/await.hpp"
-#include "tools/quorate/remote/local.hpp"
 #include "tools/quorate/remote/member.hpp"
 #include "tools/quorate/verbs/snapshot.hpp"
+#include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {
 namespace {

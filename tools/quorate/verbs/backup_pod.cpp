@@ -14,7 +14,7 @@
 #include "adapters/seed/restore_source.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/home.hpp"
-#include "tools/quorate/remote/pod.hpp"
+#include "tools/quorate/places/pod.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {

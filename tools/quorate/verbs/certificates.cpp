@@ -7,6 +7,7 @@
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/target.hpp"
 #include "tools/quorate/rollout/ca_rotation.hpp"
+#include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {
 namespace {

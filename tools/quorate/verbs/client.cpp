@@ -9,6 +9,7 @@
 #include "tools/quorate/clients/session.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/target.hpp"
+#include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -218,8 +219,8 @@ Result<void> list_named_clients(const ClientArguments& arguments) {
                        {"login", nullptr},
                        {"rights", rights_json(left)},
                        {"certificate", nullptr}});
-        table.push_back({user, "unknown", rights_text(left),
-                         is_on_server ? "none on this server" : "not renewed"});
+        table.push_back(
+            {user, "-", rights_text(left), is_on_server ? "none on this server" : "not renewed"});
     }
     if (!printed(arguments.format, all)) std::cout << render_table(table) << std::flush;
     if (!known) warn("the rights are unknown: " + text_of(known.error()));

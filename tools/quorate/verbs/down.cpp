@@ -5,6 +5,7 @@
 #include "adapters/places/machine/setup.hpp"
 #include "adapters/places/server/directory.hpp"
 #include "core/findings.hpp"
+#include "tools/cli/replica_names.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/remote/agents.hpp"
 #include "tools/quorate/remote/await.hpp"
@@ -37,7 +38,7 @@ void print_what_remains(const machine::Layout& layout) {
     if (causes.empty())
         causes = "waiting: " + (running.empty() ? subject_of(layout) : named(running)) +
                  (running.size() > 1 ? " have" : " has") + " not stopped yet\n";
-    std::cerr << causes << std::flush;
+    std::cerr << with_names(causes) << std::flush;
 }
 
 // Its holder releases the lock when all that it runs has ended. False: nothing held it.
@@ -62,6 +63,7 @@ Result<bool> stop_holder(const std::filesystem::path& lock, const machine::Layou
 Result<void> down(const std::string& dir) {
     const machine::Layout layout = home_at(dir);
     QUORATE_TRY(must_not_be_in_a_pod(layout, "use kubectl scale statefulset --replicas 0"));
+    name_servers(layout);
     // An earlier `up` holds the same lock as a server.
     if (!running_up(layout) && must_not_be_of_earlier_up(layout)) QUORATE_TRY(must_be_home(layout));
     bool something_ran = QUORATE_TRY(stop_holder(layout.up_lock(), layout));

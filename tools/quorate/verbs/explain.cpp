@@ -8,12 +8,14 @@
 #include "adapters/clock/clock.hpp"
 #include "adapters/questions/records.hpp"
 #include "tools/cli/duration.hpp"
+#include "tools/cli/replica_names.hpp"
 #include "tools/cli/wrap.hpp"
 #include "tools/quorate/print/live_frame.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/print/terminal.hpp"
 #include "tools/quorate/remote/accounts.hpp"
 #include "tools/quorate/remote/target.hpp"
+#include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -119,7 +121,8 @@ Result<void> explain(ExplainArguments arguments) {
     }
     const auto fetch = [&](Accounts& accounts) { accounts.fetch(*target, answered); };
     if (print_decisions(std::move(all), arguments, fetch) && !query.event)
-        std::cout << target->causes_outside() << std::flush;
+        std::cout << with_names(target->causes_outside()) << std::flush;
+    if (const std::string caveat = replica_names().caveat; !caveat.empty()) warn(caveat);
     for (const auto& [replica, answer] : replies)
         if (!answer)
             warn("the journal of " + replica.name + " could not be read: " + answer.error().what);

@@ -9,6 +9,7 @@
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/target.hpp"
 #include "tools/quorate/user/named_files.hpp"
+#include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {
 namespace {

@@ -9,10 +9,10 @@
 #include "adapters/revisions/import/kine_writer.hpp"
 #include "tools/quorate/accept_loss.hpp"
 #include "tools/quorate/home.hpp"
+#include "tools/quorate/places/server.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/agents.hpp"
 #include "tools/quorate/remote/member.hpp"
-#include "tools/quorate/remote/server.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {

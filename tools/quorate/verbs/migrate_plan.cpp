@@ -20,13 +20,14 @@
 #include "adapters/revisions/users.hpp"
 #include "tools/quorate/accept_loss.hpp"
 #include "tools/quorate/home.hpp"
-#include "tools/quorate/migration/on_machine.hpp"
 #include "tools/quorate/migration/report.hpp"
+#include "tools/quorate/places/server.hpp"
 #include "tools/quorate/print/output.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/agents.hpp"
-#include "tools/quorate/remote/server.hpp"
-#include "tools/quorate/server/service.hpp"
+#include "tools/quorate/server/migration.hpp"
+#include "tools/quorate/systemd/service.hpp"
+#include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {
 namespace {

@@ -4,6 +4,7 @@
 #include <iostream>
 
 #include "tools/quorate/remote/target.hpp"
+#include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {
 namespace {

@@ -8,13 +8,15 @@
 #include "adapters/status/status_json.hpp"
 #include "core/rules/quorum.hpp"
 #include "tools/cli/duration.hpp"
+#include "tools/cli/replica_names.hpp"
+#include "tools/quorate/print/kubectl_words.hpp"
 #include "tools/quorate/print/status_text.hpp"
 #include "tools/quorate/remote/agents.hpp"
 #include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/remote/target.hpp"
-#include "tools/quorate/remote/words.hpp"
 #include "tools/quorate/salvage.hpp"
 #include "tools/quorate/salvage_plan.hpp"
+#include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -173,7 +175,8 @@ Result<void> plan(const RecoverArguments& arguments) {
         offer->no_contact_for = no_contact_for(replies, offer->plan);
         if (printed(arguments.format, json_of(*offer))) return {};
         if (offer->plan.may_lose) std::cout << render_other_sources(*offer, status.backup, *target);
-        std::cout << render_offer(*offer, status.members, target->command("recover apply"))
+        std::cout << with_names(
+                         render_offer(*offer, status.members, target->command("recover apply")))
                   << std::flush;
         return {};
     }
@@ -197,6 +200,10 @@ Result<void> apply(const RecoverArguments& arguments) {
     if (!any_answered(replies)) return no_agent_did(*target, replies);
     std::cout << "approved; " << target->command("wait", " --for steady")
               << " waits for the rebuild to finish" << std::endl;
+    for (const auto& [replica, answer] : replies)
+        if (!answer && answer.error().kind != FailureKind::refused && target->prompt().is_on_server)
+            std::cout << "that waits for " << replica.name << " too; if it is lost for good, run: "
+                      << target->command("server remove " + replica.host) << std::endl;
     // Until the rebuild is ordered, `status` and `wait` would go on asking for an approval.
     Polling(*target, std::min<Span>(arguments.timeout, order_patience)).until([&] {
         const auto status = target->status();

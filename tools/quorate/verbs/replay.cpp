@@ -8,8 +8,8 @@
 #include "replay/timeline.hpp"
 #include "tools/cli/commit.hpp"
 #include "tools/quorate/migration/report.hpp"
+#include "tools/quorate/remote/whole_journal.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
-#include "tools/quorate/verbs/whole_journal.hpp"
 
 namespace quorate::cli {
 namespace {

@@ -9,10 +9,11 @@
 #include "replay/timeline.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/cli/printable.hpp"
+#include "tools/cli/replica_names.hpp"
 #include "tools/quorate/home.hpp"
+#include "tools/quorate/places/local.hpp"
 #include "tools/quorate/print/terminal.hpp"
 #include "tools/quorate/remote/accounts.hpp"
-#include "tools/quorate/remote/local.hpp"
 #include "tools/quorate/remote/target.hpp"
 #include "tools/quorate/user/named_files.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
@@ -116,9 +117,12 @@ Result<void> write_incident(const ReportArguments& arguments,
     incident::Incident found = sources.accounts.incident();
     if (found.events == 0) return fail_without_events(sources.accounts);
     add_migration_steps(sources.migration, found);
+    const ReplicaNames names = replica_names();
+    if (!names.caveat.empty()) found.notes.push_back(names.caveat);
     for (const std::string& note : found.notes)
         warn(note);
-    const std::string page = incident::page_of(found);
+    const std::string page =
+        incident::page_of(found, [&](const std::string& text) { return with_names(text, names); });
     if (arguments.file == "-") {
         // The page's policy allows its script only if no byte of it has changed.
         std::ostream out(unfiltered(std::cout));

@@ -12,10 +12,11 @@
 #include "tools/quorate/accept_loss.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/remote/last_words.hpp"
-#include "tools/quorate/remote/restores.hpp"
 #include "tools/quorate/remote/target.hpp"
 #include "tools/quorate/restore/apply.hpp"
 #include "tools/quorate/restore/await_backup.hpp"
+#include "tools/quorate/restore/restores.hpp"
+#include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {
 namespace {

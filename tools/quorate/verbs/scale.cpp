@@ -4,9 +4,9 @@
 #include "adapters/places/server/directory.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/home.hpp"
+#include "tools/quorate/places/server.hpp"
 #include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/remote/last_words.hpp"
-#include "tools/quorate/remote/server.hpp"
 #include "tools/quorate/up/checks.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 

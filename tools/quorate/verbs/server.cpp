@@ -6,8 +6,8 @@
 #include "tools/quorate/print/output.hpp"
 #include "tools/quorate/server/install.hpp"
 #include "tools/quorate/server/roster.hpp"
-#include "tools/quorate/server/service.hpp"
 #include "tools/quorate/server/tune.hpp"
+#include "tools/quorate/systemd/service.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {

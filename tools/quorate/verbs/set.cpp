@@ -9,12 +9,12 @@
 #include "tools/cli/duration.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/home.hpp"
+#include "tools/quorate/places/server.hpp"
+#include "tools/quorate/places/server_rollout.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/agents.hpp"
 #include "tools/quorate/remote/member.hpp"
 #include "tools/quorate/remote/operation.hpp"
-#include "tools/quorate/remote/server.hpp"
-#include "tools/quorate/rollout/request.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {

@@ -15,6 +15,7 @@
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/print/status_text.hpp"
 #include "tools/quorate/remote/target.hpp"
+#include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {
 namespace {

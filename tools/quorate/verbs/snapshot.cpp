@@ -31,6 +31,7 @@
 #include "tools/quorate/remote/target.hpp"
 #include "tools/quorate/restore/source.hpp"
 #include "tools/quorate/user/named_files.hpp"
+#include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -58,7 +59,7 @@ struct SnapshotArguments {
     std::string etcd;
     std::vector<std::string> names;
     std::string keep;
-    bool yes = false;
+    bool force = false;
     bool is_verbose = false;
     MomentArguments moment;
     Consent accepted_losses;
@@ -241,8 +242,9 @@ Result<void> prune(const SnapshotArguments& arguments) {
     const backup::Surplus surplus = find_surplus(listed, {*keep, clock::wall()}, warn);
     std::cout << render_surplus(surplus);
     const std::size_t count = surplus.count();
-    if (!arguments.yes) {
-        std::cout << (count == 0 ? "nothing to delete" : "nothing was deleted; add --yes to delete")
+    if (!arguments.force) {
+        std::cout << (count == 0 ? "nothing to delete"
+                                 : "nothing was deleted; add --force to delete")
                   << std::endl;
         return {};
     }
@@ -335,11 +337,11 @@ void add_store_verbs(const Verb& verb, const std::shared_ptr<Locator>& locator) 
             "--keep", arguments->keep,
             "retention rules, such as last=3,hourly=24,daily=7,weekly=5,monthly=12,within=2d")
         .required();
-    pruned.add_flag("--yes", arguments->yes,
+    pruned.add_flag("--force", arguments->force,
                     "delete the snapshots; by default they are only listed");
     runs(pruned, prune, [](const auto& a) {
         Words words{"prune", a.store, "--keep", a.keep};
-        if (a.yes) words.push_back("--yes");
+        if (a.force) words.push_back("--force");
         return words;
     });
 

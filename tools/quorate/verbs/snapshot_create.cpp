@@ -16,6 +16,7 @@
 #include "tools/quorate/remote/member.hpp"
 #include "tools/quorate/remote/target.hpp"
 #include "tools/quorate/verbs/snapshot.hpp"
+#include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {
 namespace {

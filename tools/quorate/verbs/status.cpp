@@ -3,6 +3,7 @@
 
 #include "tools/quorate/print/terminal.hpp"
 #include "tools/quorate/remote/target.hpp"
+#include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {
 void add_status(const Verb& program, NewLocator new_locator) {

@@ -4,7 +4,7 @@
 
 #include "adapters/base/password_file.hpp"
 #include "tools/cli/duration.hpp"
-#include "tools/quorate/remote/server.hpp"
+#include "tools/quorate/places/server.hpp"
 #include "tools/quorate/server/start.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 

@@ -38,27 +38,28 @@ Result<void> found(const UpArguments& arguments, const UpPlan& plan) {
                                       first_files);
 }
 
+// Without a majority the servers start all the same, and quorate status has the next step.
+Result<void> scale_stopped_servers(const UpPlan& plan) {
+    if (plan.replicas == 0 || !servers::needs_scaling(plan.layout, plan.replicas)) return {};
+    auto stopped = QUORATE_TRY(servers::StoppedServers::open(plan.layout));
+    std::ignore = servers::scale_on_loopback(plan.layout, plan.replicas, stopped.asker());
+    return {};
+}
+
 // Before any agent starts, so that each etcd starts with the new settings.
-Result<void> change_stopped_servers(const UpPlan& plan) {
-    const machine::Layout& layout = plan.layout;
-    const bool has_new_settings = plan.setup != plan.before || plan.backup.is_changed;
-    const bool scales = plan.replicas > 0 && servers::needs_scaling(layout, plan.replicas);
-    if (!has_new_settings && !scales) return {};
-    auto stopped = QUORATE_TRY(servers::StoppedServers::open(layout));
+Result<void> change_settings_of_stopped_servers(const UpPlan& plan) {
+    if (plan.setup == plan.before && !plan.backup.is_changed) return {};
+    auto stopped = QUORATE_TRY(servers::StoppedServers::open(plan.layout));
     const auto write_settings = [&](const machine::Layout& files) -> Result<void> {
         QUORATE_TRY(save_backup(files, plan.backup));
         return write_setup(files.setup(), plan.setup);
     };
-    if (has_new_settings)
-        if (auto changed = servers::change_shared_files(layout, write_settings, stopped.asker());
-            !changed)
-            return failure_of(FailureCause::refusal,
-                              "the settings cannot change (" + text_of(changed.error()) +
-                                  "); run quorate up without the change, and then quorate status",
-                              layout.home());
-    // Without a majority the servers start all the same, and quorate status has the next step.
-    if (scales) std::ignore = servers::scale_on_loopback(layout, plan.replicas, stopped.asker());
-    return {};
+    const auto changed = servers::change_shared_files(plan.layout, write_settings, stopped.asker());
+    if (changed) return {};
+    return failure_of(FailureCause::refusal,
+                      "the settings cannot change (" + text_of(changed.error()) +
+                          "); run quorate up without the change, and then quorate status",
+                      plan.layout.home());
 }
 
 // A server would find an expired CA too, but only write that to its log.
@@ -174,10 +175,12 @@ Result<void> settle(const UpArguments& arguments, const UpPlan& plan, PortClaims
     QUORATE_TRY(settle_leftovers(arguments, plan));
     QUORATE_TRY(as_input(check_all_ports(plan, claims)));
     QUORATE_TRY(renew_certificates_of_servers(plan.layout));
-    QUORATE_TRY(plan.before ? change_stopped_servers(plan) : found(arguments, plan));
+    QUORATE_TRY(plan.before ? scale_stopped_servers(plan) : found(arguments, plan));
     QUORATE_TRY(arguments.from.place.empty()
                     ? settle_earlier_beginning(arguments, plan.layout.of_replica(Ordinal{0}))
                     : stage_snapshot(arguments, plan));
+    // Last, since a new setting, such as a small quota, may be why the snapshot was refused.
+    if (plan.before) QUORATE_TRY(change_settings_of_stopped_servers(plan));
     return write_replica_count(plan.layout, plan.replicas);
 }
 

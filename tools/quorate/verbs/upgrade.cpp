@@ -9,12 +9,13 @@
 #include "core/rules/etcd_versions.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/home.hpp"
+#include "tools/quorate/places/server.hpp"
+#include "tools/quorate/places/server_rollout.hpp"
 #include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/remote/operation.hpp"
-#include "tools/quorate/remote/server.hpp"
 #include "tools/quorate/remote/target.hpp"
 #include "tools/quorate/rollout/release_change.hpp"
-#include "tools/quorate/rollout/request.hpp"
+#include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {
 namespace {

@@ -2,17 +2,17 @@
 // runs (remote/target.hpp). Where two functions add one verb, they differ only in its options.
 #pragma once
 
-#include <memory>
-
 #include "tools/cli/command_line.hpp"
+#include "tools/quorate/remote/target.hpp"
 
 namespace quorate::cli {
 
-class Locator;
-using NewLocator = std::unique_ptr<Locator> (*)();
-
 void add_status(const Verb& program, NewLocator new_locator);
 void add_wait(const Verb& program, NewLocator new_locator);
+void add_check(const Verb& program, NewLocator new_locator);
+void add_check_also_of_any_etcd(const Verb& program, NewLocator new_locator);
+void add_usage(const Verb& program, NewLocator new_locator);
+void add_usage_also_of_any_etcd(const Verb& program, NewLocator new_locator);
 void add_abort(const Verb& program, NewLocator new_locator);
 void add_log(const Verb& program, NewLocator new_locator);
 void add_certificates(const Verb& program, NewLocator new_locator);

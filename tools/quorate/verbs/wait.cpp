@@ -7,6 +7,7 @@
 #include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/remote/target.hpp"
 #include "tools/quorate/up/checks.hpp"
+#include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {
 namespace {

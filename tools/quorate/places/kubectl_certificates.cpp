@@ -1,0 +1,61 @@
+// KubectlRemote::ca_store(): each pod has its own certificates, and the CA is in a Secret.
+#include "adapters/json/text.hpp"
+#include "adapters/kube/pki.hpp"
+#include "tools/quorate/places/by_kubectl.hpp"
+#include "tools/quorate/remote/certificates.hpp"
+#include "tools/quorate/remote/operation.hpp"
+
+namespace quorate::cli {
+namespace {
+
+class CaSecret final : public CaStore {
+  public:
+    CaSecret(Remote& remote, const kubectl::Cluster& cluster)
+        : remote_(remote), cluster_(cluster), name_(cluster.name() + "-etcd-certs") {}
+
+    Result<pki::Ca> read() override {
+        secret_ = QUORATE_TRY(cluster_.get({"secret", name_}));
+        return kube::ca_in(secret_, "secret " + name_);
+    }
+    Result<void> advance(pki::RolloutPoint point, OperationId rollout) override {
+        const pki::Ca ca = QUORATE_TRY(read());
+        const pki::Ca next = QUORATE_TRY(pki::ca_at(point, rollout, ca));
+        if (next == ca) return {};
+        secret_["data"] = kube::data_of(next);
+        QUORATE_TRY(cluster_.kubectl({"replace", "--filename", "-"}, json_line(secret_)));
+        return {};
+    }
+    bool needs_restarts() const override { return !cluster_.pods().empty(); }
+    Result<void> restart_replicas(const Operation& rollout, Span timeout) override {
+        return run_operation(remote_, rollout, timeout);
+    }
+    Result<agent::MemberReports> ask_agents() const override {
+        agent::MemberReports agents;
+        for (const kubectl::PodReply& reply : cluster_.ask_agents())
+            agents.push_back(QUORATE_TRY(reply.status).self);
+        return agents;
+    }
+    std::string for_clients() const override {
+        return "clients now need the following from Secret " + name_ +
+               ":\n"
+               "  ca.crt   both CAs\n"
+               "  a certificate signed with ca.key; certificates from the old CA stop working at "
+               "the next step\n"
+               "the Secrets for quorate.clients are updated within a minute; after that, "
+               "restart the pods that mount them\n";
+    }
+
+  private:
+    Remote& remote_;
+    const kubectl::Cluster& cluster_;
+    const std::string name_;
+    nlohmann::json secret_;  // with its resourceVersion, so that a later change is a conflict
+};
+
+}  // namespace
+
+Result<std::unique_ptr<CaStore>> KubectlRemote::ca_store(const std::string&) {
+    return std::make_unique<CaSecret>(*this, cluster_);
+}
+
+}  // namespace quorate::cli

@@ -1,0 +1,60 @@
+// The cluster of the server that has this directory. The replica of that server is reached by its
+// socket and its files, and each other one through the door of its server.
+#pragma once
+
+#include <map>
+
+#include "adapters/servers/calls.hpp"
+#include "adapters/servers/local_files.hpp"
+#include "tools/quorate/places/local.hpp"
+
+namespace quorate::cli {
+
+class ServerRemote final : public LocalRemote {
+  public:
+    explicit ServerRemote(const machine::Layout& layout);
+
+    bool is_here(Ordinal replica) const override { return replica == local_.self.replica; }
+    questions::ReplicaFiles files_of(Ordinal replica) const override;
+    std::filesystem::path migration_folder() const override { return layout().cluster(); }
+    std::string command_to_check_store(const std::string& store) const override;
+    std::vector<AgentStatus> ask_agents();  // those that answer
+    // Needs a majority of the servers. Those of `quorate up` need not run.
+    Result<void> change_shared_files(const machine::FileChange& change) const;
+
+    std::string name() const override { return layout().home(); }
+    agent::Prompt prompt() const override;
+    Result<void> check_owner() const override;
+    std::optional<std::filesystem::path> own_folder() const override { return layout().root(); }
+    Result<ServingMember> member(MemberChoice choice) override;
+    Result<std::unique_ptr<CaStore>> ca_store(const std::string& verb) override;
+    Result<std::unique_ptr<Clients>> clients(const std::string& verb) override;
+    Result<std::unique_ptr<Restores>> restores(const std::string& verb) const override;
+    std::string title() const override;
+    // While this server does not run, only those on this machine.
+    std::vector<Replica> replicas() const override;
+    std::string how_to_reach_others() const override;
+    Result<ClusterStatus> status() override;
+    Result<void> check_may_rebuild() const override;
+    Result<std::unique_ptr<questions::Line>> line_to(Ordinal replica) const override;
+
+    // Calls the other servers, and says why those of `lost` must not be given up, with the next
+    // step.
+    std::optional<std::string> refusal_of_give_up(const std::vector<Ordinal>& lost,
+                                                  const consensus::ServerView& view);
+
+    // To the server of another replica. Several threads may call, each for its own replica.
+    Result<std::string> post(Ordinal replica, std::string_view path, std::string body,
+                             Span deadline,
+                             std::size_t answer_max = servers::packet_size_max) const;
+
+  private:
+    void add_former_addresses(ClusterStatus& status) const;
+    // The servers whose certificates were not trusted at the last call.
+    std::map<Ordinal, peer::Doubt> doubts() const;
+
+    const servers::LocalServer local_;
+    std::map<Ordinal, std::unique_ptr<servers::DoorClient>> doors_;
+};
+
+}  // namespace quorate::cli

@@ -1,0 +1,81 @@
+// ServerRemote::clients(): the files of each client are in a directory on this machine.
+#include <unistd.h>
+
+#include "adapters/base/files.hpp"
+#include "adapters/places/machine/generations.hpp"
+#include "adapters/status/merge.hpp"
+#include "tools/cli/printable.hpp"
+#include "tools/quorate/clients/clients.hpp"
+#include "tools/quorate/home.hpp"
+#include "tools/quorate/places/server.hpp"
+
+namespace quorate::cli {
+namespace {
+
+class ClientDirectories final : public Clients {
+  public:
+    explicit ClientDirectories(ServerRemote& remote) : remote_(remote), layout_(remote.layout()) {}
+
+    Result<std::vector<ClientRow>> list() const override {
+        const auto clients = QUORATE_TRY(pki::named_clients(layout_.pki()));
+        std::vector<ClientRow> rows;
+        for (const pki::NamedClient& client : clients)
+            rows.push_back({client, client.directory});
+        return rows;
+    }
+
+    Result<ClientAccess> add(pki::NamedClient client, const std::string& group) override {
+        if (client.directory.empty()) client.directory = QUORATE_TRY(directory_of(client.name));
+        QUORATE_TRY(check_service_can_write(layout_, client.directory));
+        if (const auto parent = client.directory.parent_path();
+            is_installed(layout_) && !present(client.directory) && present(parent) &&
+            ::access(parent.c_str(), W_OK) != 0)
+            return refused("the service cannot create it; first run sudo install -d -o quorate " +
+                               (group.empty() ? "" : "-g " + as_word(group) + " -m 2750 ") +
+                               as_word(client.directory),
+                           client.directory);
+        ClientAccess access{client.directory, {}, {}};
+        const ClusterStatus status = QUORATE_TRY(remote_.status());
+        for (const MemberReport& member : status.members)
+            if (!member.client_url.empty() && desired_of(status).includes(member.ordinal))
+                access.endpoints.push_back(member.client_url);
+        if (!layout_.is_of_up())
+            access.notes.emplace_back(
+                "These files are on this server only. On each other server that runs the client, "
+                "repeat the command. To any other machine, copy them after each renewal.");
+        QUORATE_TRY(pki::add_client(layout_.pki(), client, group));
+        return access;
+    }
+
+    Result<std::string> remove(const ClientRow& row) override {
+        QUORATE_TRY(pki::remove_client(layout_.pki(), row.client.name));
+        return "its files stay in " + row.kept_in + ", and are no longer renewed";
+    }
+
+  private:
+    Result<std::filesystem::path> directory_of(const std::string& name) const {
+        const auto clients = QUORATE_TRY(pki::named_clients(layout_.pki()));
+        for (const pki::NamedClient& client : clients)
+            if (client.name == name) return client.directory;
+        return layout_.home() / "clients" / name;
+    }
+
+    ServerRemote& remote_;
+    const machine::Layout& layout_;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<Clients>> ServerRemote::clients(const std::string&) {
+    QUORATE_TRY(check_owner());
+    if (present(layout().adopted_members()))
+        return refused(
+            "is an adopted cluster, whose certificates and users stay its owner's; "
+            "manage them as before",
+            name());
+    if (!QUORATE_TRY(machine::kept_setup(layout())).tls)
+        return refused("runs without TLS, so neither clients nor agents have certificates", name());
+    return std::make_unique<ClientDirectories>(*this);
+}
+
+}  // namespace quorate::cli

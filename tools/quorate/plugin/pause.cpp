@@ -1,0 +1,95 @@
+// kubectl quorate pause and resume. Agents take zero desired replicas for a pause: no member is
+// removed, and data stays. An annotation of the StatefulSet, written in the same call, keeps the
+// earlier number of replicas.
+#include <iostream>
+
+#include "adapters/json/text.hpp"
+#include "core/base/limits.hpp"
+#include "tools/quorate/plugin/verbs.hpp"
+#include "tools/quorate/remote/cluster.hpp"
+
+namespace quorate::cli::kubectl {
+namespace {
+
+constexpr const char* replicas_before_pause = "quorate/replicas-before-pause";
+
+// Why scaling to zero would delete the data; empty: the data stays.
+std::string loses_data(const Json& statefulset) {
+    const Json& spec = statefulset["spec"];
+    if (spec.value("/persistentVolumeClaimRetentionPolicy/whenScaled"_json_pointer, "") == "Delete")
+        return "its PersistentVolumeClaims would be deleted with the pods "
+               "(persistentVolumeClaimRetentionPolicy.whenScaled); set that to Retain first";
+    for (const Json& volume : spec.value("/template/spec/volumes"_json_pointer, Json::array()))
+        if (volume["name"] == "data" &&
+            (volume.contains("emptyDir") || volume.contains("ephemeral")))
+            return "its pods have no PersistentVolumeClaims, so their data would be lost; save a "
+                   "snapshot, then reinstall with "
+                   "controlPlane.statefulSet.persistence.volumeClaim.enabled: true";
+    return {};
+}
+
+std::optional<std::uint32_t> remembered_in(const Json& statefulset) {
+    const std::string text = statefulset.value("/metadata/annotations"_json_pointer, Json::object())
+                                 .value(replicas_before_pause, "");
+    static_assert(limits::replicas_max < 10, "one digit");
+    if (text.size() != 1 || text[0] < '1' || text[0] > '9') return std::nullopt;
+    return static_cast<std::uint32_t>(text[0] - '0');
+}
+
+struct ResumeArguments : CommonArguments {
+    std::optional<std::uint32_t> replicas;
+};
+
+Result<void> pause(const CommonArguments& arguments) {
+    const auto cluster = QUORATE_TRY(Cluster::find(arguments));
+    if (cluster.replicas() == 0) {
+        std::cout << cluster.name() << " is already paused" << std::endl;
+        return {};
+    }
+    if (const std::string why = loses_data(cluster.statefulset()); !why.empty())
+        return failure_of(FailureCause::refusal, cluster.name() + " cannot be paused: " + why);
+    QUORATE_TRY(cluster.scale(cluster.statefulset(), 0,
+                              {{replicas_before_pause, std::to_string(cluster.replicas())}}));
+    std::cout << cluster.name() << " is pausing: its " << cluster.replicas()
+              << " replicas will stop, but members and data are kept; resume with "
+              << cluster.command("resume") << std::endl;
+    return {};
+}
+
+Result<void> resume(const ResumeArguments& arguments) {
+    const auto cluster = QUORATE_TRY(Cluster::find(arguments));
+    if (cluster.replicas() > 0) {
+        std::cout << cluster.name() << " is not paused: " << cluster.replicas()
+                  << " replicas are desired" << std::endl;
+        return {};
+    }
+    const auto replicas =
+        arguments.replicas ? arguments.replicas : remembered_in(cluster.statefulset());
+    if (!replicas)
+        return bad_input(
+            cluster.name() +
+            " was not paused by this command; pass the previous replica count with --replicas "
+            "(see kubectl quorate members): a lower count would remove members");
+    QUORATE_TRY(
+        cluster.scale(cluster.statefulset(), *replicas, {{replicas_before_pause, nullptr}}));
+    std::cout << cluster.name() << " is resuming with " << *replicas << " replicas" << std::endl;
+    return {};
+}
+
+}  // namespace
+
+void add_pause(const Verb& program) {
+    auto arguments = std::make_shared<ResumeArguments>();
+    const Verb pausing = program.add_verb("pause", "stops all replicas; members and data are kept");
+    add_target(pausing, *arguments);
+    pausing.runs([arguments] { return pause(*arguments); });
+    const Verb resuming = program.add_verb("resume", "starts as many replicas as before the pause");
+    add_target(resuming, *arguments);
+    resuming
+        .add_option("--replicas", arguments->replicas,
+                    "number of replicas to start; default: as many as before the pause")
+        .in_range(1U, limits::replicas_max);
+    resuming.runs([arguments] { return resume(*arguments); });
+}
+
+}  // namespace quorate::cli::kubectl

@@ -1,0 +1,132 @@
+// quorate check: finds what may become an outage, and only reads.
+#include <iostream>
+#include <nlohmann/json.hpp>
+
+#include "adapters/base/files.hpp"
+#include "adapters/base/scratch.hpp"
+#include "adapters/checkup/cluster.hpp"
+#include "adapters/checkup/survey.hpp"
+#include "adapters/disk/bbolt.hpp"
+#include "adapters/disk/examine.hpp"
+#include "adapters/revisions/import/archive.hpp"
+#include "adapters/revisions/membership_repair.hpp"
+#include "tools/quorate/etcd_access.hpp"
+#include "tools/quorate/print/render.hpp"
+#include "tools/quorate/remote/target.hpp"
+#include "tools/quorate/verbs/verbs.hpp"
+
+namespace quorate::cli {
+namespace {
+
+struct CheckArguments : TargetArguments {
+    using TargetArguments::TargetArguments;
+
+    // Instead of the cluster.
+    std::string endpoint;
+    backup::EtcdAccess access;
+    std::string data;
+    std::string snapshot;
+};
+
+Result<checkup::Checkup> check_data(const std::filesystem::path& data) {
+    DiskReport report;
+    QUORATE_TRY(disk::examine_etcd(data, report));
+    if (report.in_use) return refused("is in use by etcd; check it with --endpoint", data);
+    if (report.shape == DiskShape::empty)
+        return refused("has no data of etcd; give the directory that holds member/", data);
+    if (!report.stores) return checkup::judge(report, {});
+    return checkup::judge(
+        report, QUORATE_TRY(revisions::read_database_members(data / "member/snap/db")).removed);
+}
+
+Result<checkup::Checkup> check_snapshot(const std::filesystem::path& file, const Scratch& scratch) {
+    std::error_code error;
+    if (!std::filesystem::is_regular_file(file, error))
+        return refused("is no file; check the path", file);
+    QUORATE_TRY(make_directory(scratch.path()));
+    const auto unpacked = revisions::unpack_backup(file, scratch / "db", {scratch / "unpacked"});
+    std::optional<Failure> fault;
+    if (!unpacked)
+        fault = unpacked.error();
+    else if (const auto db = disk::read_db(scratch / "db"); !db)
+        fault = db.error();
+    if (!fault) return checkup::Checkup{};
+    if (fault->kind != FailureKind::refused || fault->cause == FailureCause::needs_key)
+        return tl::unexpected(*fault);
+    return checkup::Checkup{
+        {{"snapshot", file.string() + ": " + fault->what, "take a new snapshot, and check it"}},
+        {}};
+}
+
+Result<checkup::Checkup> check_subject(const CheckArguments& arguments) {
+    if (!arguments.data.empty()) return check_data(arguments.data);
+    std::error_code error;  // the first use names the cause
+    const Scratch scratch(scratch_path(std::filesystem::temp_directory_path(error), "check"));
+    if (!arguments.snapshot.empty()) return check_snapshot(arguments.snapshot, scratch);
+    const auto etcd =
+        QUORATE_TRY(checkup::survey(arguments.endpoint, arguments.access, scratch.path()));
+    return checkup::judge(etcd);
+}
+
+Result<void> print_checkup(const CheckArguments& arguments, const checkup::Checkup& result) {
+    if (!printed(arguments.format, {{"findings", findings_json(result.findings)},
+                                    {"unchecked", findings_json(result.unchecked)}})) {
+        for (const auto& [check, evidence, next_step] : result.findings)
+            std::cout << check << ": " << evidence << "\n  next step: " << next_step << "\n";
+        for (const auto& [check, evidence, next_step] : result.unchecked)
+            std::cout << "not checked: " << check << ": " << evidence << "; " << next_step << "\n";
+        std::cout << "findings: " << result.findings.size()
+                  << "; not checked: " << result.unchecked.size() << std::endl;
+    }
+    if (result.findings.empty()) return {};
+    return already_printed(FailureCause::findings);
+}
+
+Result<void> check_cluster(const CheckArguments& arguments) {
+    const auto target = QUORATE_TRY(find_remote(arguments, Needs::agents));
+    const auto status = QUORATE_TRY(target->status());
+    if (std::ranges::none_of(status.members, [](const auto& one) { return bool(one.agent); }))
+        return failure_of(FailureCause::unreachable,
+                          "no agent answers; see " + target->command("status"));
+    return print_checkup(arguments, checkup::judge(status));
+}
+
+Result<void> run_check(const CheckArguments& arguments) {
+    if (arguments.endpoint.empty() && arguments.data.empty() && arguments.snapshot.empty())
+        return check_cluster(arguments);
+    for (const std::string& path : {arguments.data, arguments.snapshot})
+        if (!path.empty() && !present(path))
+            return bad_input(path + ": does not exist; check the path");
+    return print_checkup(arguments, QUORATE_TRY(from_cluster(check_subject(arguments))));
+}
+
+Verb add_check_verb(const Verb& program, const std::shared_ptr<CheckArguments>& arguments) {
+    const Verb verb = program.add_verb("check", "finds what may become an outage");
+    arguments->locator->add_options(verb);
+    arguments->add_format(verb);
+    verb.runs([arguments] { return run_check(*arguments); });
+    return verb;
+}
+
+}  // namespace
+
+void add_check(const Verb& program, NewLocator new_locator) {
+    add_check_verb(program, std::make_shared<CheckArguments>(new_locator));
+}
+
+void add_check_also_of_any_etcd(const Verb& program, NewLocator new_locator) {
+    const auto arguments = std::make_shared<CheckArguments>(new_locator);
+    const Verb verb = add_check_verb(program, arguments);
+    verb.add_option("--endpoint", arguments->endpoint,
+                    "client URL of an etcd to check instead, such as https://db:2379")
+        .instead_of_dir();
+    add_etcd_access(verb, arguments->access);
+    verb.add_option("--data", arguments->data, "data directory of a stopped member")
+        .instead_of_dir()
+        .excludes({"--endpoint"});
+    verb.add_option("--snapshot-file", arguments->snapshot, "snapshot file, not encrypted")
+        .instead_of_dir()
+        .excludes({"--endpoint", "--data"});
+}
+
+}  // namespace quorate::cli
