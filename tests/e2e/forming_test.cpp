@@ -45,7 +45,7 @@ TEST_F(Returning, DownAndUpAgainIsTheSameCluster) {
 }
 
 TEST_F(Returning, AServerThatLosesItsDirectoryIsReplacedAlsoTheFirst) {
-    form();
+    ASSERT_EQ(form().command({"client", "add", "shop"}).status, 0);
     for (const int replica : {1, 0}) {
         const std::string id = cluster().member_id(replica);
         std::error_code error;
@@ -57,6 +57,7 @@ TEST_F(Returning, AServerThatLosesItsDirectoryIsReplacedAlsoTheFirst) {
         cluster().await_replaced(replica, id);
         cluster().await_steady(3);
     }
+    EXPECT_NE(cluster().command({"client", "list"}).out.find("clients/shop"), std::string::npos);
 }
 
 TEST_F(Returning, AMajorityOfLostDirectoriesIsLeftToAPerson) {

@@ -7,8 +7,10 @@
 #include <cerrno>
 #include <cstdlib>
 
+#include "adapters/backup/spool.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/config/owners_etcd.hpp"
+#include "adapters/disk/volume.hpp"
 #include "adapters/places/server/adopting.hpp"
 #include "adapters/places/server/directory.hpp"
 #include "adapters/process/recorded_process.hpp"
@@ -188,11 +190,17 @@ Result<void> must_be_a_server(const machine::Layout& layout) {
 }
 
 std::string steps_to_new_directory(const machine::Layout& layout) {
-    std::filesystem::path volume;
-    for (Ordinal replica{limits::replicas_max}; replica.value-- > 0;)
-        if (const auto one = layout.of_replica(replica).replica(replica);
-            volume.empty() || present(one / "etcd" / "member"))
-            volume = one;
+    std::filesystem::path volume = layout.replica(Ordinal{0});
+    std::optional<std::pair<Epoch, LogPosition>> newest;
+    for (Ordinal replica{0}; replica.value < limits::replicas_max; ++replica.value) {
+        const std::filesystem::path one = layout.of_replica(replica).replica(replica);
+        if (!present(one / "etcd" / "member")) continue;
+        const DiskReport report = disk::examine({one}).value_or(DiskReport());
+        const std::pair reached(report.identity ? report.identity->epoch : Epoch{}, report.last);
+        if (newest >= reached) continue;
+        newest = reached;
+        volume = one;
+    }
     const std::string store = as_word(layout.home().string() + "-snapshot");
     return "mkdir " + store + " && quorate snapshot create " + store + " --data " +
            as_word(volume) + " && quorate up --dir " + as_word(layout.home().string() + "-new") +
@@ -218,6 +226,18 @@ Result<void> must_not_be_adopted(const machine::Layout& layout) {
         "start it, " +
             start_command(layout),
         layout.root());
+}
+
+std::filesystem::path newest_spool(const machine::Layout& layout) {
+    std::filesystem::path spool = layout.spool();
+    std::optional<std::pair<Instant, Revision>> newest;
+    for (const machine::Layout& server : servers_beside(layout)) {
+        const auto noted = backup::Spool(server.spool()).noted();
+        if (!noted || newest >= std::pair(noted->stored_until, noted->reached)) continue;
+        newest.emplace(noted->stored_until, noted->reached);
+        spool = server.spool();
+    }
+    return spool;
 }
 
 void name_servers(const machine::Layout& layout) {

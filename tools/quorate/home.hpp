@@ -29,6 +29,12 @@ std::filesystem::path installed_dir();
 // command becomes another user.
 std::string default_dir();
 
+// For a verb that keeps the rights of root. Unlike with home_at(), no file that the directory's
+// owner writes can make it mean another place.
+inline machine::Layout directory_for_root(const std::string& dir) {
+    return machine::Layout(normal_path(dir));
+}
+
 // Refused when there is no cluster in the directory.
 Result<void> must_be_home(const machine::Layout& layout);
 // The same for a command that needs the server: one that has yet to join again is unreachable.
@@ -44,7 +50,7 @@ Result<void> must_not_be_in_a_pod(const machine::Layout& layout, const std::stri
 Result<void> must_be_a_server(const machine::Layout& layout);
 // Refused, with the way over: `quorate up` wrote the directory before it ran servers.
 Result<void> must_not_be_of_earlier_up(const machine::Layout& layout);
-// The commands that take the data on the volumes here to a new directory.
+// The commands that take the data of the newest volume here to a new directory.
 std::string steps_to_new_directory(const machine::Layout& layout);
 // Refused in the directory of an adopted member, which its owner's unit runs.
 Result<void> must_not_be_adopted(const machine::Layout& layout);
@@ -55,6 +61,9 @@ bool is_installed(const machine::Layout& layout);
 bool awaits_rejoining(const machine::Layout& layout);
 // Refused: the sandbox of that service keeps it from writing at this absolute path.
 Result<void> check_service_can_write(const machine::Layout& layout, const std::string& path);
+
+// Of the servers on this machine, the spool of the one that ran the backup last.
+std::filesystem::path newest_spool(const machine::Layout& layout);
 
 // From now on, output names the replicas by their servers (tools/cli/replica_names.hpp).
 void name_servers(const machine::Layout& layout);

@@ -15,6 +15,15 @@
 namespace quorate::servers {
 namespace {
 
+// Server 0 renews the certificates of named clients. Their list must outlast its directory.
+Result<void> link_list_of_clients(const machine::Layout& any, const machine::Layout& filled) {
+    const std::filesystem::path list = "client-list";
+    QUORATE_TRY(make_directory(any.home() / list));
+    std::error_code error;
+    std::filesystem::create_directory_symlink("../.." / list, filled.pki() / "clients", error);
+    return error ? failed("link", error.value(), filled.pki() / "clients") : Result<void>();
+}
+
 Result<void> write_loopback_server(const machine::Layout& filled, const machine::Setup& setup,
                                    consensus::ServerId id, const consensus::Acceptor& acceptor) {
     const consensus::SharedState& state = acceptor.accepted->state;
@@ -38,8 +47,9 @@ Result<void> add_loopback_server(const machine::Layout& any, const machine::Setu
     const machine::Layout layout = any.of_replica(server.replica);
     consensus::Acceptor acceptor{{server.replica, {random_number()}}, {}, {}};
     keep_chosen(acceptor, listing_it);
-    return fill_directory(layout, [&](const machine::Layout& filled) {
-        return write_loopback_server(filled, setup, server.id, acceptor);
+    return fill_directory(layout, [&](const machine::Layout& filled) -> Result<void> {
+        QUORATE_TRY(write_loopback_server(filled, setup, server.id, acceptor));
+        return server.replica == Ordinal{0} ? link_list_of_clients(any, filled) : Result<void>();
     });
 }
 
@@ -67,7 +77,8 @@ Result<void> found_on_loopback(const machine::Layout& any, const machine::Setup&
         QUORATE_TRY(write_first_files(filled, {}, {}, setup));
         QUORATE_TRY(first_files(filled));
         state.files = QUORATE_TRY(collect_shared_files(filled));
-        return write_loopback_server(filled, setup, state.servers[Ordinal{0}].id, acceptor);
+        QUORATE_TRY(write_loopback_server(filled, setup, state.servers[Ordinal{0}].id, acceptor));
+        return link_list_of_clients(any, filled);
     };
     QUORATE_TRY(fill_directory(any.of_replica(Ordinal{0}), fill));
     for (const auto& [replica, listed] : state.servers)

@@ -150,7 +150,7 @@ Result<void> check_machine(const EtcdUnit& unit, const agent::OwnersAccess& acce
 Result<agent::OwnersEtcd> describe_new_member(const EtcdUnit& unit,
                                               const agent::OwnersAccess& access,
                                               ServerArguments& server, Span timeout) {
-    const machine::Layout layout = home_at(server.dir);
+    const machine::Layout layout = directory_for_root(server.dir);
     const agent::OwnersEtcd etcd = QUORATE_TRY(ask_unit(unit, access, layout, timeout));
     QUORATE_TRY(etcd.check_options());
     QUORATE_TRY(check_has_no_data(etcd));
@@ -197,7 +197,7 @@ Result<void> require_root_password(const machine::Layout& layout) {
 
 Result<void> start_new_member(const EtcdUnit& unit, const agent::OwnersAccess& access,
                               ServerArguments& server, Span timeout) {
-    const machine::Layout layout = home_at(server.dir);
+    const machine::Layout layout = directory_for_root(server.dir);
     const auto etcd =
         with_cause(FailureCause::refusal, describe_new_member(unit, access, server, timeout));
     if (!etcd) return withdraw(unit, layout, etcd.error());
@@ -213,7 +213,7 @@ Result<void> start_new_member(const EtcdUnit& unit, const agent::OwnersAccess& a
 
 Result<void> add_member(const EtcdUnit& unit, const agent::OwnersAccess& access,
                         ServerArguments server, Span timeout) {
-    const machine::Layout layout = home_at(server.dir);
+    const machine::Layout layout = directory_for_root(server.dir);
     QUORATE_TRY(
         with_cause(FailureCause::refusal, check_machine(unit, access, layout, server.founds)));
     QUORATE_TRY(with_cause(FailureCause::refusal, has_server(layout)

@@ -48,7 +48,9 @@ class CaDirectory final : public CaStore {
     // The agents would do this a moment later, but a script restarts its clients at once. The last
     // step of a rotation is refused while it fails.
     void update_clients() const {
-        if (auto renewed = pki::renew_clients(layout_.pki(), pki::Reissue::when_needed); !renewed)
+        if (auto renewed =
+                pki::renew_clients(layout_.of_replica(Ordinal{0}).pki(), pki::Reissue::when_needed);
+            !renewed)
             warn(renewed.error().where + ": " + renewed.error().what);
     }
 

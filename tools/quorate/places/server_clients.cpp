@@ -14,7 +14,8 @@ namespace {
 
 class ClientDirectories final : public Clients {
   public:
-    explicit ClientDirectories(ServerRemote& remote) : remote_(remote), layout_(remote.layout()) {}
+    explicit ClientDirectories(ServerRemote& remote)
+        : remote_(remote), layout_(remote.layout().of_replica(Ordinal{0})) {}
 
     Result<std::vector<ClientRow>> list() const override {
         const auto clients = QUORATE_TRY(pki::named_clients(layout_.pki()));
@@ -61,7 +62,7 @@ class ClientDirectories final : public Clients {
     }
 
     ServerRemote& remote_;
-    const machine::Layout& layout_;
+    const machine::Layout layout_;  // under `up`, server 0 keeps all clients
 };
 
 }  // namespace

@@ -39,7 +39,7 @@ class ServerRestores final : public Restores {
         return source_for(layout_, setup_, source);
     }
 
-    fs::path spool() const override { return layout_.spool(); }
+    fs::path spool() const override { return newest_spool(layout_); }
 
     Result<void> check_size(const fs::path& snapshot) const override {
         const Bytes quota = QUORATE_TRY(source_for(layout_, setup_, {})).quota;

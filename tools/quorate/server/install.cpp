@@ -231,7 +231,7 @@ Result<void> await_vote(const machine::Layout& layout, Span timeout, const std::
 }
 
 Result<void> install_server(ServerArguments arguments) {
-    const machine::Layout layout = home_at(arguments.dir);
+    const machine::Layout layout = directory_for_root(arguments.dir);
     QUORATE_TRY(as_input(check_installation(arguments, layout)));
     QUORATE_TRY(as_input(prepare_directories(layout)));
     arguments.options.config_dir = service_config_dir;

@@ -1,6 +1,5 @@
 #include "tools/quorate/up/plan.hpp"
 
-#include "adapters/backup/spool.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/config/quota.hpp"
 #include "adapters/machine/record.hpp"
@@ -246,14 +245,7 @@ Result<UpPlan> plan_up(const UpArguments& arguments) {
 
 Source source_of_from(const UpArguments& arguments, const machine::Layout& layout) {
     Source source = arguments.from;
-    source.spool = layout.spool();
-    // The server that led last has the newest changes.
-    Instant newest;
-    for (const machine::Layout& server : servers_beside(layout))
-        if (const auto noted = backup::Spool(server.spool()).noted();
-            noted &&
-            std::exchange(newest, std::max(newest, noted->stored_until)) < noted->stored_until)
-            source.spool = server.spool();
+    source.spool = newest_spool(layout);
     source.asker = former_owner(layout);
     source.moment = moment_of(arguments.moment).value_or(backup::Moment{});
     for (source.workplace = layout.home(); !present(source.workplace);)

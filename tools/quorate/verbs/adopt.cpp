@@ -60,14 +60,15 @@ Result<EtcdUnit> unit_of(const AdoptArguments& arguments, const std::string& ver
 }
 
 Result<AdoptionPlan> plan_of(const AdoptArguments& arguments, const EtcdUnit& unit) {
-    return plan_adoption(unit, with_absolute_paths(arguments.access), home_at(arguments.dir),
+    return plan_adoption(unit, with_absolute_paths(arguments.access),
+                         directory_for_root(arguments.dir),
                          static_cast<std::uint16_t>(arguments.port_base));
 }
 
 std::string apply_command(const AdoptArguments& arguments, const std::string& token) {
     std::string line = "sudo quorate adopt apply --approve " + token;
     if (!arguments.unit.empty()) line += " --unit " + as_word(arguments.unit);
-    if (arguments.dir != default_service_dir) line += in_dir(home_at(arguments.dir));
+    if (arguments.dir != default_service_dir) line += in_dir(directory_for_root(arguments.dir));
     if (arguments.port_base != servers::default_port_base)
         line += " --port-base " + std::to_string(arguments.port_base);
     for (const std::string& word : access_words(with_absolute_paths(arguments.access)))
@@ -83,14 +84,14 @@ Result<void> plan_verb(const AdoptArguments& arguments) {
                               ": starts Quorate already; see quorate status. If an adoption "
                               "was interrupted, run quorate adopt apply or quorate adopt undo");
     const auto plan = QUORATE_TRY(with_cause(FailureCause::refusal, plan_of(arguments, unit)));
-    print_adoption_plan(plan, home_at(arguments.dir), apply_command(arguments, plan.token),
-                        arguments.output);
+    print_adoption_plan(plan, directory_for_root(arguments.dir),
+                        apply_command(arguments, plan.token), arguments.output);
     return {};
 }
 
 Result<void> print_next_command(const AdoptArguments& arguments, const AdoptionPlan& plan) {
     if (plan.has_agents || plan.members.size() == 1) return {};
-    const auto token = QUORATE_TRY(join_token_of(home_at(arguments.dir), hours(1)));
+    const auto token = QUORATE_TRY(join_token_of(directory_for_root(arguments.dir), hours(1)));
     std::cout << "Within an hour, run this on the machine of each other member:\n  "
               << apply_command(arguments, plan.token) << " --token " << token.text << std::endl;
     return {};
@@ -113,7 +114,7 @@ Result<AdoptionRequest> request_to_apply(const AdoptArguments& arguments, const 
 }
 
 Result<AdoptionRequest> request_to_undo(const AdoptArguments& arguments, const EtcdUnit& unit) {
-    if (!unit.has_drop_in() && !present(home_at(arguments.dir).adopted_members()))
+    if (!unit.has_drop_in() && !present(directory_for_root(arguments.dir).adopted_members()))
         return refused(
             "is not adopted, so there is nothing to undo; if quorate server list has it on another "
             "machine, repeat the quorate adopt apply that was interrupted, and undo that",
@@ -138,7 +139,7 @@ Result<void> hand_over_verb(const AdoptArguments& arguments, Manager goal) {
         FailureCause::refusal, goal == Manager::quorate ? request_to_apply(arguments, unit)
                                                         : request_to_undo(arguments, unit)));
     request.timeout = arguments.timeout;
-    QUORATE_TRY(hand_over_member(unit, home_at(arguments.dir), request));
+    QUORATE_TRY(hand_over_member(unit, directory_for_root(arguments.dir), request));
     return request.plan ? print_next_command(arguments, *request.plan) : Result<void>();
 }
 

@@ -52,12 +52,12 @@ Result<void> leave_verb(const RosterArguments& arguments, const machine::Layout&
     return arguments.is_alone ? leave_alone(layout, timeout) : leave_cluster(layout, timeout);
 }
 
-Result<void> uninstall_verb(const RosterArguments& arguments, const machine::Layout& layout,
+Result<void> uninstall_verb(const RosterArguments& arguments, const machine::Layout&,
                             Span timeout) {
     const Leaving leaving = arguments.is_alone  ? Leaving::alone
                             : arguments.is_last ? Leaving::as_the_last
                                                 : Leaving::with_the_others;
-    return uninstall_server(layout, leaving, timeout);
+    return uninstall_server(directory_for_root(arguments.dir), leaving, timeout);
 }
 
 Result<void> give_up_verb(const RosterArguments& arguments, const machine::Layout& layout, Span) {

@@ -185,9 +185,14 @@ Result<void> settle(const UpArguments& arguments, const UpPlan& plan, PortClaims
 }
 
 // A founding that has failed leaves nothing: its servers have never run, and have no data.
-void undo_founding(const std::filesystem::path& home, const std::vector<std::string>& kept,
+void undo_founding(const machine::Layout& layout, const std::vector<std::string>& kept,
                    bool home_was_there) {
+    const std::filesystem::path& home = layout.home();
     std::error_code ignored;
+    // A person may have made the folder of a server, to mount a disk in it.
+    for (const machine::Layout& server : servers_beside(layout))
+        for (const char* part : {"backup", "pki", "cluster"})
+            std::filesystem::remove_all(server.root() / part, ignored);
     for (const std::string& name : names_in(home).value_or(kept))
         if (std::ranges::count(kept, name) == 0) std::filesystem::remove_all(home / name, ignored);
     if (!home_was_there) std::filesystem::remove(home, ignored);
@@ -218,9 +223,11 @@ Result<void> up(const UpArguments& arguments) {
             return bad_input(made.error().what + "; choose another with --dir", layout.home());
     const auto names_before = QUORATE_TRY(names_in(layout.home()));
     const auto held = QUORATE_TRY(as_input(machine::take_with_pid(layout.up_lock())));
+    if (!plan->before && !servers_beside(layout).empty())
+        return bad_input("another quorate up has just founded a cluster here", layout.home());
     PortClaims claims;
     if (auto settled = settle(arguments, *plan, claims); !settled) {
-        if (!plan->before) undo_founding(layout.home(), names_before, home_was_there);
+        if (!plan->before) undo_founding(layout, names_before, home_was_there);
         return settled;
     }
     print_remarks(arguments, *plan);
