@@ -10,6 +10,7 @@
 #include "adapters/machine/desired.hpp"
 #include "adapters/machine/file_watch.hpp"
 #include "adapters/machine/sockets.hpp"
+#include "adapters/pki/ca.hpp"
 #include "adapters/pki/clients.hpp"
 #include "adapters/places/machine/generations.hpp"
 #include "adapters/places/machine/starting_config.hpp"
@@ -100,9 +101,11 @@ Result<void> use_adopted_addresses(const machine::Layout& layout, const LocalSer
     return {};
 }
 
-// The last step of a CA rotation ends the trust in the former CA. Each server must have left it by
-// then, and no command reaches the files of all.
+// For a server that has missed the last step of a CA rotation. Between the two steps it keeps its
+// certificates, since clients may still trust the former CA alone.
 Result<void> leave_former_ca(const machine::Layout& layout) {
+    const auto ca = QUORATE_TRY(pki::read_ca(layout.pki()));
+    if (ca && pki::stage_of(*ca) == pki::Stage::next_signs) return {};
     const std::vector<pki::Listed> listed = QUORATE_TRY(pki::list(layout.pki()));
     const auto is_of_former_ca = [&](const pki::Listed& one) {
         return one.file != "ca.crt" && one.signed_by != listed.front().fingerprint;

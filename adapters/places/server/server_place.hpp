@@ -15,7 +15,7 @@ namespace quorate::servers {
 std::vector<std::string> certificate_names(const machine::Layout& layout,
                                            const LocalServer& server);
 // Issues those of the server's certificates that are missing, due, without one of these names, or
-// signed by a CA that no longer signs.
+// signed by a CA that is no longer trusted.
 Result<void> ensure_certificates(const machine::Layout& layout, const LocalServer& server);
 
 class ServerPlace final : public agent::Place {
