@@ -33,7 +33,7 @@ struct ReportArguments {
 
 struct ReportSources {
     Accounts accounts;
-    std::vector<Explained> migration;  // its steps, which have a journal of their own
+    questions::ReplicaDecisions migration;  // its steps, which have a journal of their own
 };
 
 // The journals of a cluster's directory, the exports in a directory, or else the path itself.
@@ -62,8 +62,8 @@ Result<void> read_local_accounts(const ReportArguments& arguments, ReportSources
         std::string& name = into.accounts.name;
         name += (name.empty() ? "" : ", ") + normal_path(path).filename().string();
         const migration::MigrationFiles files(local_remote(path)->migration_folder());
-        std::ranges::move(questions::migration_decisions(files),
-                          std::back_inserter(into.migration));
+        for (Explained& step : questions::migration_decisions(files))
+            into.migration.push_back({Ordinal{0}, std::move(step)});
         for (const fs::path& one : journals_at(path))
             into.accounts.read(one);
     }
@@ -76,6 +76,11 @@ Result<void> fetch_accounts(const ReportArguments& arguments, ReportSources& int
         return failure_of(FailureCause::unreachable,
                           "there are no pods; start them with " + target->command("resume"));
     into.accounts.fetch(*target, target->replicas());
+    // The accounts already have a note on a replica that does not answer.
+    for (const auto& reply : ask_each(*target, target->replicas(), questions::Decisions{.last = 1}))
+        if (reply.answer)
+            std::ranges::copy_if(*reply.answer, std::back_inserter(into.migration),
+                                 [](const auto& one) { return one.decision.seq == EventSeq{}; });
     return {};
 }
 
@@ -91,11 +96,11 @@ Result<void> fail_without_events(const Accounts& accounts) {
                           (accounts.notes.empty() ? "" : ". " + accounts.notes.front()));
 }
 
-void add_migration_steps(const std::vector<Explained>& steps, incident::Incident& into) {
-    for (const Explained& step : steps)
+void add_migration_steps(const questions::ReplicaDecisions& steps, incident::Incident& into) {
+    for (const auto& [replica, step] : steps)
         if (step.at >= into.from && !step.reason.empty())
             into.entries.push_back({step.at,
-                                    Ordinal{0},
+                                    replica,
                                     incident::Kind::action,
                                     "migration: " + step.reason,
                                     {},
