@@ -107,12 +107,14 @@ Result<void> note_pid(const FileLock& lock) {
 }
 
 std::string cluster_name(const Layout& layout) {
-    if (const auto shared = read_file(layout.name()); shared && *shared) return **shared;
+    // `up` in the same place is taken for the same cluster, also after a restore on a new disk.
+    if (const auto shared = read_file(layout.name()); shared && *shared && !layout.is_of_up())
+        return **shared;
     std::array<char, 256> host{};
     ::gethostname(host.data(), host.size() - 1);
     std::error_code error;  // through a link it is the same cluster
-    const std::filesystem::path real = std::filesystem::weakly_canonical(layout.root(), error);
-    return host.data() + (":" + (error ? layout.root() : real).string());
+    const std::filesystem::path real = std::filesystem::weakly_canonical(layout.home(), error);
+    return host.data() + (":" + (error ? layout.home() : real).string());
 }
 
 }  // namespace quorate::machine

@@ -5,6 +5,7 @@
 
 #include "adapters/clock/clock.hpp"
 #include "adapters/config/owners_etcd.hpp"
+#include "adapters/machine/record.hpp"
 #include "adapters/pki/pki.hpp"
 #include "adapters/places/machine/generations.hpp"
 #include "adapters/places/server/directory.hpp"
@@ -307,9 +308,13 @@ Result<ClusterStatus> ServerRemote::status() {
     name_servers(layout());  // one may have joined
     const std::vector<AgentStatus> answers = ask_agents();
     const auto view = servers::ask_view(layout());
-    // The server may be starting, or reloading.
-    if (!view || !view->state)
-        return cluster_status(layout(), prompt(), {.agents = {local_.self.replica}}, answers);
+    // The server may be stopped, starting, or reloading.
+    if (!view || !view->state) {
+        agent::Known known{.agents = {local_.self.replica}};
+        if (answers.empty())
+            known.record = machine::read_record(layout().record()).value_or(std::nullopt);
+        return cluster_status(layout(), prompt(), known, answers);
+    }
 
     const consensus::SharedState& state = *view->state;
     agent::Known known{state.desired.size(), state.lease.holder, state.record};
