@@ -252,9 +252,12 @@ TEST(BackupOfAgents, GoesOnWithTheNextLeaderAndBringsEverythingBack) {
             fs::remove_all(cluster.volume(lost));
     });
     const std::string next_step = cluster.await_parked()["next_step"];
-    const std::size_t command = next_step.find("quorate down");
+    const std::size_t command = next_step.find("quorate restore plan");
     ASSERT_NE(command, std::string::npos) << next_step;
-    const Ran typed = type(next_step.substr(command));
+    const Ran planned = type(next_step.substr(command));
+    const std::size_t apply = planned.out.find("quorate restore apply");
+    ASSERT_NE(apply, std::string::npos) << planned.out << planned.err;
+    const Ran typed = type(planned.out.substr(apply));
     ASSERT_EQ(typed.status, 0) << typed.err;
     cluster.await_steady(3);
     for (const char* key : {"first", "second"})
@@ -263,48 +266,76 @@ TEST(BackupOfAgents, GoesOnWithTheNextLeaderAndBringsEverythingBack) {
             "value");
 }
 
-// All changes, also those that etcd has forgotten when the store is back.
-TEST(BackupOfAgents, LacksNoChangeWhenTheLeaderChangesWhileTheStoreIsAway) {
-    const test::TempDir dir;
-    const fs::path store = dir / "store";
-    fs::create_directory(store);
-    Cluster cluster({.replicas = 3, .set = {"backup_store=" + store.string()}});
-    const auto await_read = [&](Revision revision) {
-        cluster.await("the backup to read revision " + std::to_string(revision.value), [&] {
-            const auto position = backup::Spool(cluster.layout().spool()).noted();
+// Each server has a spool of its own. So changes outlast an outage of the store with a compaction,
+// and one with a new leader, but not one with both: docs/servers/backup.md names that gap.
+struct BackupWithoutItsStore : testing::Test {
+    void begin(int replicas) {
+        fs::create_directory(store);
+        cluster.emplace(
+            Cluster::Options{.replicas = replicas, .set = {"backup_store=" + store.string()}});
+        await_read(Revision{1});
+        fs::rename(store, dir / "elsewhere");
+    }
+    void await_read(Revision revision) {
+        cluster->await("the backup to read revision " + std::to_string(revision.value), [&] {
+            const auto position = backup::Spool(cluster->server(cluster->leader()).spool()).noted();
             return position && position->reached >= revision;
         });
-    };
+    }
+    // Returns the revision of the deletion.
+    Revision put_and_delete(const std::string& key) {
+        cluster->put(key, "value");
+        cluster->erase(key);
+        return cluster->serving_client()->status(seconds(30)).revision;
+    }
+    void expect_both_keys_in_the_store() {
+        fs::rename(dir / "elsewhere", store);
+        for (const char* key : {"second", "first"})
+            cluster->await(std::string("the moment before ") + key + " was deleted", [&] {
+                const fs::path db = dir / (std::string(key) + ".db");
+                return run({quorate_binary(), "snapshot", "get", store, "--before-delete", key,
+                            "--to", db})
+                           .status == 0;
+            });
+        const Ran listed = run({quorate_binary(), "snapshot", "list", store, "--output", "json"});
+        EXPECT_EQ(nlohmann::json::parse(listed.out).size(), 1U) << listed.out;
+    }
+
+    const test::TempDir dir;
+    const fs::path store = dir / "store";
+    std::optional<Cluster> cluster;
+};
+
+TEST_F(BackupWithoutItsStore, LacksNoChangeThatEtcdForgetsAlsoOverARestart) {
+    begin(1);
     const auto delete_and_forget = [&](const std::string& key) {
-        const auto client = cluster.serving_client();
-        ASSERT_TRUE(std::holds_alternative<Revision>(client->put(key, "value", seconds(30))));
-        const auto deleted = client->erase(key, seconds(30));
-        ASSERT_TRUE(std::holds_alternative<Revision>(deleted));
-        await_read(std::get<Revision>(deleted));
-        ASSERT_TRUE(std::holds_alternative<Done>(
-            client->compact(std::get<Revision>(deleted), seconds(30))));
+        const Revision deleted = put_and_delete(key);
+        await_read(deleted);
+        ASSERT_TRUE(
+            std::holds_alternative<Done>(cluster->serving_client()->compact(deleted, seconds(30))));
     };
-    await_read(Revision{1});
-    fs::rename(store, dir / "elsewhere");
     delete_and_forget("first");
-    cluster.await("what waits in its status", [&] {
-        const nlohmann::json status = cluster.status();
+    cluster->await("what waits in its status", [&] {
+        const nlohmann::json status = cluster->status();
         return status.is_object() && status["backup"].is_object() &&
                status["backup"].value("waiting_bytes", 0) > 0;
     });
-    cluster.while_dead({cluster.leader()}, [] {});
-    cluster.await_steady(3);
+    cluster->while_dead({0}, [] {});
+    cluster->await_steady(1);
     delete_and_forget("second");
-    fs::rename(dir / "elsewhere", store);
-    for (const char* key : {"second", "first"})
-        cluster.await(std::string("the moment before ") + key + " was deleted", [&] {
-            const fs::path db = dir / (std::string(key) + ".db");
-            return run({quorate_binary(), "snapshot", "get", store, "--before-delete", key, "--to",
-                        db})
-                       .status == 0;
-        });
-    const Ran listed = run({quorate_binary(), "snapshot", "list", store, "--output", "json"});
-    EXPECT_EQ(nlohmann::json::parse(listed.out).size(), 1U) << listed.out;
+    expect_both_keys_in_the_store();
+}
+
+TEST_F(BackupWithoutItsStore, LacksNoChangeWhenTheLeaderChanges) {
+    begin(3);
+    await_read(put_and_delete("first"));
+    const int former = cluster->leader();
+    cluster->while_dead({former}, [&] {
+        cluster->await("another leader", [&] { return cluster->leader() != former; });
+    });
+    cluster->await_steady(3);
+    put_and_delete("second");
+    expect_both_keys_in_the_store();
 }
 
 TEST(BackupOfAgents, ChangesInTheSpoolAreRestoredAfterAllVolumesAreLost) {

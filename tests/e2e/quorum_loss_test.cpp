@@ -47,7 +47,7 @@ struct QuorumLoss : Lifecycle {
         EXPECT_EQ(made["survivors"][0]["ordinal"], survivor);
         const Ran stale = cluster().command({"recover", "apply", "--approve", "0123456789ab"});
         EXPECT_NE(stale.status, 0);
-        EXPECT_EQ(stale.err.rfind("quorate: replica ", 0), 0U) << stale.err;
+        EXPECT_EQ(stale.err.rfind("quorate: server ", 0), 0U) << stale.err;
         EXPECT_EQ(stale.err.find(".sock"), std::string::npos) << stale.err;
         const Ran applied = cluster().command(
             {"recover", "apply", "--approve", made["plan_id"].get<std::string>()});
@@ -76,7 +76,7 @@ TEST_F(QuorumLoss, TwoVolumesGoneParksAndARecoveryGrowsBack) {
         nothing_lost = cluster().command({"recover", "plan"});
         return nothing_lost.err.find("there is nothing to recover") != std::string::npos;
     });
-    EXPECT_EQ(nothing_lost.err.rfind("quorate: replica ", 0), 0U) << nothing_lost.err;
+    EXPECT_EQ(nothing_lost.err.rfind("quorate: server ", 0), 0U) << nothing_lost.err;
     EXPECT_EQ(nothing_lost.err.find(".sock"), std::string::npos) << nothing_lost.err;
     stop_writing_and_settle(3);
     lose({1, 2});

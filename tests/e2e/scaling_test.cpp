@@ -125,10 +125,9 @@ TEST_F(Scaling, RetainedVolumesAreSetAsideAndNeverJoinAgain) {
     EXPECT_EQ(cluster().member_id(0), ids[0]);
     for (const int ordinal : {1, 2}) {
         EXPECT_NE(cluster().member_id(ordinal), ids[static_cast<std::size_t>(ordinal)]);
-        const std::filesystem::directory_iterator kept(cluster().server(ordinal).root() /
-                                                       "set-aside");
-        EXPECT_TRUE(std::filesystem::exists(kept->path() / cluster().volume(ordinal).filename() /
-                                            "etcd/member"));
+        const Ran kept =
+            run({"find", cluster().server(ordinal).root() / "set-aside", "-name", "db"});
+        EXPECT_NE(kept.out.find("member/snap/db"), std::string::npos) << ordinal;
     }
 }
 
