@@ -55,7 +55,7 @@ std::vector<std::string> follow_environment(const BackupSpec& spec, const Variab
 struct Backup::Request {
     std::optional<BackupSettings> settings;
     bool is_responsible = false;
-    bool is_stopped = false;  // the program; its report is then that of an earlier run
+    bool is_stopped = false;  // the backup program; its report is then from an earlier run
     bool fetches_secrets = false;
     bool reads_signing_key = false;
 };

@@ -35,7 +35,7 @@ Surplus find_surplus(const Listed& listed, const PruneRequest& request, const Wa
 Result<void> delete_surplus(store::ObjectStore& store, const Listed& listed, const Surplus& surplus,
                             const Warn& warn);
 
-// After each new snapshot: deletes those of the same cluster that `keep` does not keep. Warns when
+// After each new snapshot: deletes this cluster's snapshots that `keep` does not keep. Warns when
 // the new one holds less than half of the keys of the one before it.
 Result<void> tidy_after(const Manifest& taken, store::ObjectStore& store,
                         const std::optional<Retention>& keep, const Warn& warn);

@@ -142,7 +142,7 @@ std::vector<std::string> etcd_arguments(const AgentConfig& config, const Setting
     if (config.tls && config.network.by_name)
         arguments.push_back(dashes + "peer-skip-client-san-verification=true");
     // A watch moves to another member with the last revision that it has heard of. With etcd's ten
-    // minutes, that of a quiet resource is compacted by then, and kube-apiserver lists again.
+    // minutes, a quiet resource's revision is compacted by then, and kube-apiserver lists again.
     const std::string progress = "watch-progress-notify-interval";
     if (!value_of(progress, config.extra_arguments) &&
         !value_of("experimental-" + progress, config.extra_arguments))

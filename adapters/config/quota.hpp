@@ -27,9 +27,9 @@ struct QuotaChoice {
     std::vector<std::string> arguments;  // for etcd, in addition to the given ones
     std::string warning;                 // one line for a person; empty: no problem
 };
-// A quota that the user has set stays, with a warning when it is too large. Otherwise it is that of
-// the claim, lowered to fit the volume. A volume that shares its node's disk looks larger than its
-// claim.
+// A quota that the user has set stays, with a warning when it is too large. Otherwise the quota
+// follows from the claim's size, lowered to fit the volume. A volume that shares its node's disk
+// looks larger than its claim.
 QuotaChoice quota_for(Bytes volume, const std::vector<std::string>& given, Bytes claim = {});
 
 Result<Bytes> size_of_volume(const std::filesystem::path& directory);

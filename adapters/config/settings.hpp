@@ -29,7 +29,7 @@ struct Choices {
     Span agent_backoff_max = seconds(10);
     std::uint32_t snapshot_count = 10'000;
     Bytes journal_bytes_max{std::uint64_t{64} << 20};
-    std::optional<Bytes> quota;          // absent: that of `etcd_arguments`, or else etcd's default
+    std::optional<Bytes> quota;          // absent: as in `etcd_arguments`, or else etcd's default
     Span election_timeout = seconds(1);  // as etcd's default
     Span election_timeout_max = seconds(5);
     std::vector<std::string> etcd_arguments;  // beside those that quorate manages

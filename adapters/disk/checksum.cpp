@@ -16,7 +16,7 @@ namespace {
 constexpr std::uint32_t castagnoli_reversed = 0x82F63B78;
 
 // A checksum is a polynomial over GF(2), whose highest bit is the coefficient of x^0. This
-// multiplies two of them, modulo that of CRC-32C.
+// multiplies two of them, modulo the polynomial of CRC-32C.
 constexpr std::uint32_t product(std::uint32_t a, std::uint32_t b) {
     std::uint32_t sum = 0;
     for (; a != 0; a <<= 1) {

@@ -66,7 +66,7 @@ std::optional<Record> parse_record(std::string_view bytes) {
 }
 
 // A write that reached the medium only in part leaves a sector of zeros within the frame
-// (decoder.isTornEntry). `offset` is that of the frame's body in its file.
+// (decoder.isTornEntry). `offset` is where the frame's body begins in its file.
 bool holds_empty_sector(std::string_view body, std::uint64_t offset) {
     while (!body.empty()) {
         const std::string_view sector = body.substr(0, sector_size - offset % sector_size);

@@ -121,7 +121,7 @@ class Client {
     Answer<Done> downgrade(DowngradeAction action, Version target, Span deadline);
 
     // HashKV: the hash of what the member holds at a revision; 0: now. The client port answers on
-    // voters only. A revision that was compacted and is not the newest has no hash, or that of
+    // voters only. A revision that was compacted and is not the newest has no hash, or the hash of
     // what was there before (docs/etcd-facts.md#content-hashes).
     Answer<ContentHash> hash(Revision at, Span deadline);
     // The same through the peer port, which also answers on learners and without quorum.

@@ -20,7 +20,7 @@ struct ssl_ctx_st;  // OpenSSL's SSL_CTX
 namespace quorate::http {
 
 struct ClientFiles {
-    std::filesystem::path ca;  // the only trusted authority; those of the system are not used
+    std::filesystem::path ca;  // the only trusted authority; the system's CAs are not used
     std::filesystem::path cert;
     std::filesystem::path key;
 };
@@ -42,7 +42,7 @@ struct Request {
     // For https instead of `tls`: sets the own certificate and the trusted ones.
     std::function<void(ssl_ctx_st*)> secure = {};
     std::optional<S3Key> s3 = {};
-    std::filesystem::path ca = {};  // with neither `tls` nor `secure`; empty: those of the system
+    std::filesystem::path ca = {};  // with neither `tls` nor `secure`; empty: the system's CAs
     bool through_proxy = false;     // that the environment names, such as HTTPS_PROXY
     // Takes the body of a successful answer, of any size; false ends the transfer. The deadline is
     // then for each pause, not for the whole answer.
@@ -51,7 +51,7 @@ struct Request {
     // before are dropped.
     std::uint64_t offset = 0;
     std::size_t body_max = std::size_t{1} << 20;  // bytes of Response::body
-    std::string connect_to = {};                  // HOST:PORT, instead of those of the URL
+    std::string connect_to = {};                  // HOST:PORT, instead of the URL's host and port
     // Gets the descriptor of a new connection before anything is sent. Its failure is the result.
     std::function<Result<void>(int connection)> check_peer = {};
 };

@@ -45,8 +45,8 @@ struct Seal::Shared {
     std::mutex mutex;
     std::optional<std::string> warned_of;  // an emptied record is a text, too
 
-    // While one CA replaces another, some agents sign with the key of the one and some with
-    // that of the other. All are read from one set, which is replaced as a whole
+    // While one CA replaces another, some agents sign with the old CA's key and some with
+    // the new CA's key. All keys are read from one set, which is replaced as a whole
     // (pki/file_set.hpp).
     Result<std::vector<std::string>> keys() const {
         std::error_code error;

@@ -75,7 +75,7 @@ Result<std::unique_ptr<Source>> open_file(const fs::path& file) {
                        "kine in " + file.string());
 }
 
-// Under sudo it is that of root. libpq fails if it may not look for a certificate there.
+// Under sudo, HOME is root's directory. libpq fails if it may not look for a certificate there.
 void forget_closed_home() {
     if (const char* home = std::getenv("HOME"); home != nullptr && is_denied(home, X_OK))
         ::unsetenv("HOME");

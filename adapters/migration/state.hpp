@@ -57,7 +57,7 @@ struct MigrationState {
     std::string then;                // --then of the last `apply`
     MigrationResult result;          // of the last request that has ended
     std::string waits_for;           // what has kept the new cluster from being ready for long
-    OperationId earlier_operation;   // in a pod: that of the record when the copy was handed over
+    OperationId earlier_operation;   // in a pod: the record's operation when the copy was staged
 };
 
 // Of `migrate apply` or `migrate abort`. It may hold a password, so it is deleted when it has

@@ -52,7 +52,7 @@ Result<void> compare(ObjectStore& store, const Sample& sample, std::uint64_t off
     return next == sample.size ? Result<void>() : differs;
 }
 
-// Collects failures into one line. The kind and the place are those of the first.
+// Collects failures into one line. The first failure gives the kind and the place.
 class Findings {
   public:
     bool passes(const char* consequence, const Result<void>& tried) {

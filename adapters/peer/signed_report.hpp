@@ -32,7 +32,7 @@ struct SignedReport {
 enum class Doubt {
     other_ca,         // its certificate is not of this cluster
     expired,          // its certificate has expired, or is not valid yet
-    stranger,         // its certificate is not that of an agent
+    stranger,         // its certificate was not issued to an agent
     other_sender,     // it names another replica than its certificate
     other_addressee,  // it is addressed to another replica
     other_lineage,    // it is of another cluster

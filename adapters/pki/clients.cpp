@@ -19,7 +19,7 @@
 namespace quorate::pki {
 namespace {
 
-// The name of the client is that of the file.
+// The file is named after its client.
 struct ClientFile {
     bool uses_gateway = false;
     std::filesystem::path directory;

@@ -33,7 +33,7 @@ struct Order {
     const Identity* issuer = nullptr;  // nullptr: the certificate signs itself
     std::vector<std::string> names = {};
     Instant now = {};
-    std::optional<std::string> common_name = {};  // absent: that of the role; empty: it has none
+    std::optional<std::string> common_name = {};  // absent: the role's name; empty: no name
 };
 // A new key with its certificate. `where`: for errors.
 Result<Identity> issue(const Order& order, const std::string& where);

@@ -24,7 +24,7 @@ struct KeptProgram {
     std::filesystem::path program;
     std::vector<std::string> arguments;
     std::vector<std::string> environment;  // exactly these, NAME=value
-    std::filesystem::path log = {};        // of its output; empty: that of this process
+    std::filesystem::path log = {};        // for its output; empty: it shares this process's output
     std::filesystem::path pid_file = {};   // empty: it has none
     Span grace = seconds(20);              // from SIGTERM to SIGKILL
     BackoffBounds backoff{milliseconds(200), seconds(30)};

@@ -18,7 +18,7 @@ namespace quorate::questions {
 struct AnsweringProgram {
     std::vector<std::string> command;
     Span patience = minutes(1);  // for each reply, beyond the work of its question
-    std::optional<std::vector<std::string>> environment = {};  // nullopt: that of this process
+    std::optional<std::vector<std::string>> environment = {};  // nullopt: inherited
     // Why it has ended, from what it printed on stderr. Not set: that text is the reason.
     std::function<Failure(const std::string& errors)> failure_in = {};
 };

@@ -187,7 +187,7 @@ struct Request {
     Result<Operation> operation;
 };
 
-// The answer is as that of Request.
+// It is answered like a Request.
 struct Cancel {
     static constexpr const char* name = "cancel";
     static constexpr Span work = Request::work;

@@ -1,5 +1,5 @@
-// What a reader of etcd's log knows of the newest revision that it has read. Read again from there,
-// another log shows, such as that of a restored cluster, even when its numbers go on without a gap.
+// What a reader of etcd's log knows of the newest revision that it has read. Reading that revision
+// again detects another history, as after a restore, even when its numbers go on without a gap.
 #pragma once
 
 #include <string>

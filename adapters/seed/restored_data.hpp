@@ -23,7 +23,7 @@ struct PreparationJob {
     std::filesystem::path etcd;
     Version etcd_version;
     std::filesystem::path log;             // of etcd's restore tool
-    bool is_beginning = false;             // the restore is that of Settings::begins_with
+    bool is_beginning = false;             // Settings::begins_with asked for this restore
     std::filesystem::path beginning = {};  // as in RestoreSpec
     BackupOwner former = {};  // the cluster until now, without its signer; empty: there is none
 };

@@ -88,7 +88,7 @@ std::string describe_certificate(peer::Doubt doubt);
 Result<std::string> post_as_stranger(const DoorUrl& door, const std::string& cas, std::string body,
                                      Span deadline);
 
-// A door shows its certificate to all, and checks that of a caller only if the caller has one.
+// A door shows its certificate to all, and checks a caller's certificate only if it shows one.
 // `judge` must outlive the result.
 std::shared_ptr<ssl_ctx_st> door_context(const peer::Pem& pem, const peer::Judge& judge);
 bool is_server_of_cluster(const peer::Shown& shown);

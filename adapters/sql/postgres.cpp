@@ -44,7 +44,7 @@ const Dialect& postgres_dialect() {
         one.await_writers = {await_inserts};
         one.begin = "BEGIN ISOLATION LEVEL REPEATABLE READ, READ ONLY";
         // For a statement and not for each row: a refused insert then takes no id. The first lock
-        // waits for a VACUUM without holding off writers, which that of CREATE TRIGGER would.
+        // waits for a VACUUM without holding off writers, as the lock of CREATE TRIGGER would.
         one.close = {std::string(R"(DO $$ BEGIN
             PERFORM set_config('lock_timeout', '10s', true);
             LOCK TABLE kine IN SHARE UPDATE EXCLUSIVE MODE;

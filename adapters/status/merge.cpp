@@ -16,8 +16,8 @@ namespace {
 
 using Answers = std::vector<AgentStatus>;
 
-// The view to take values from that cannot be merged: that of a member that serves, then one that
-// has a quorum in sight, then the one with the newest record, then that of the lowest ordinal.
+// The view that gives the values which cannot be merged. Preferred, in this order: its member
+// serves; it sees a quorum; it has the newest record; its replica has the lowest ordinal.
 const ClusterView& best_view(const Answers& answers) {
     const auto rank = [](const AgentStatus& answer) {
         return std::tuple(answer.self.ready, !answer.view.quorum_lost, answer.view.record_revision);

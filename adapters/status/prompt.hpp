@@ -16,7 +16,7 @@ using ShellWords = std::vector<std::string>;
 
 struct Prompt {
     std::string statefulset = {};  // empty: beside the agents, not through kubectl
-    ShellWords flags = {};         // that select the cluster: --dir, or those of kubectl
+    ShellWords flags = {};         // that select the cluster: --dir, or kubectl's options
     std::string client_env = {};   // the file that sets up etcdctl on a machine, quoted
     bool is_on_server = false;     // one that `quorate up` does not run
     bool uses_sudo = false;        // the person has typed this command with it

@@ -28,7 +28,7 @@ struct StatusExtras {
     BackupReport backup = {};
     std::vector<Finding> problems = {};
     std::optional<Span> sync_time = {};  // Health::sync_time
-    bool is_stuck = false;               // the agent; the state is that of its last step
+    bool is_stuck = false;               // the agent is; the state is from its last step
     bool disk_stalls = false;            // a write to etcd's disk has not ended in time
     Bytes quota = {};                    // quota_in_force
     std::uint32_t snapshot_count = 0;

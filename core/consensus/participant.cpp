@@ -198,7 +198,7 @@ bool Participant::upkeep_is_due() const {
 bool Participant::step() {
     if (!round_) {
         if (requests_.empty() || now_ < begin_at_) return false;
-        // Agents of a minority would only overtake each other's rounds, and that of a give-up.
+        // Agents of a minority would only overtake each other's rounds, and a give-up's round.
         if (!quorum_is_in_reach() &&
             !std::holds_alternative<GiveUpAcceptors>(requests_.front().change)) {
             give_up(no_quorum);

@@ -29,8 +29,8 @@ bool another_served(const Facts& facts) {
 bool others_serve(const State& state) {
     const Facts& facts = state.facts;
     if (!another_served(facts) || state.now < awake_since(facts)) return false;
-    // An answer from before this replica's etcd ended may be that of a quorum with it (S6). A
-    // member that was removed had no part in it.
+    // An answer from before this replica's etcd ended may come from a quorum that included it (S6).
+    // A member that was removed had no part in it.
     return facts.exited_at == Instant{} || etcd_was_removed(facts) ||
            state.now >= facts.exited_at + facts.settings.policy.probe_period * 2;
 }
@@ -186,7 +186,7 @@ bool list_is_evidence(const State& state) {
     const bool own_etcd_reports =
         own != nullptr && own->status.serves && own->healthy_since <= facts.list_at;
     if (!own_etcd_reports && state.now > aged) return false;
-    // Until the record of a new epoch names its cluster, a list may be that of the former one.
+    // Until the record of a new epoch names its cluster, a list may come from the former cluster.
     return facts.list && facts.list_current && facts.list->freshness == Freshness::linearizable &&
            facts.record && facts.list->cluster_id == facts.record->cluster_id;
 }

@@ -11,7 +11,7 @@ namespace quorate {
 namespace {
 
 // `seen` is older than `known`, or missing. A record of replicas that gather for another cluster
-// counts as older than that of a founded one: those replicas found no record and know of no
+// counts as older than a founded cluster's record: those replicas found no record and know of no
 // cluster. A stage never returns within an epoch, whereas a revision can be reached again from an
 // older record.
 bool goes_back(const ClusterRecord& known, const std::optional<ClusterRecord>& seen) {

@@ -183,7 +183,7 @@ bool etcd_refused_its_data(const State& state) {
 bool refused_data_may_be_moved(const State& state) {
     return etcd_refused_its_data(state) && others_serve(state);
 }
-// Another configuration or release than that of the members that serve could be the cause.
+// The cause could be a configuration or release that differs from what the serving members run.
 bool runs_as_the_others(const Facts& facts) {
     return running_rollout(facts) == nullptr &&
            std::ranges::all_of(facts.probes, [&](const auto& probe) {

@@ -119,7 +119,7 @@ Span silence_until_down(const State& state) {
     return may_be_needed ? std::max(policy.stability_window, policy.quorum_lost_after)
                          : policy.stability_window;
 }
-// When a quorum comes back, the probe of another member may end before that of the own one.
+// When a quorum comes back, the probe of another member may end before the probe of this member.
 bool another_has_served_for_a_probe(const State& state) {
     const Settings& settings = state.facts.settings;
     return std::ranges::any_of(state.facts.probes, [&](const auto& probe) {

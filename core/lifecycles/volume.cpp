@@ -62,7 +62,7 @@ void announce(const State& state, Turn<VolumeState>& turn) {
     draw_nonce(state, turn);
     announce_again(state, turn);
 }
-// The nonces of all starts on this volume that it remembers, and that of the last one.
+// The nonces of all starts on this volume that it remembers, including the last start.
 std::vector<Nonce> nonces_so_far(const VolumeIdentity& last) {
     std::vector<Nonce> nonces = last.former;
     if (last.nonce.value != 0) nonces.push_back(last.nonce);

@@ -46,7 +46,7 @@ Result<void> must_run(const machine::Layout& layout);
 Result<void> must_own(const machine::Layout& layout);
 // Refused in a pod, where Kubernetes does this: `instead` names the command for it.
 Result<void> must_not_be_in_a_pod(const machine::Layout& layout, const std::string& instead);
-// Refused in any directory but that of a server which people add and remove themselves.
+// Refused unless the directory holds a server that people add and remove themselves.
 Result<void> must_be_a_server(const machine::Layout& layout);
 // Refused, with the way over: `quorate up` wrote the directory before it ran servers.
 Result<void> must_not_be_of_earlier_up(const machine::Layout& layout);

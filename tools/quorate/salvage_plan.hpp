@@ -24,7 +24,7 @@ struct SourceDetails {
     std::string name;                // in the replica's survey; of the backup: its title
     std::string digest;
     std::uint64_t keys = 0;
-    std::vector<Loss> losses = {};  // beyond those of later writes
+    std::vector<Loss> losses = {};  // what is lost besides later writes
 };
 
 // Something that may hold more than the best source, or bring the cluster back without a loss.

@@ -109,7 +109,7 @@ agent::RestoreSpec restore_spec_of(const Layout& layout, Ordinal self) {
     if (self != Ordinal{0} || !present(restore.beginning)) return restore;
     restore.begins_with = beginning_title;
     // The record may name members that will never report. A new server has no other volumes, and
-    // those of `quorate up` can all be seen, so it is known that none of them serves.
+    // all volumes of `quorate up` can be seen, so it is known that no member serves.
     if (agent::is_staged(restore.beginning) && check_volumes_are_empty(layout))
         restore.request = Operation{new_operation_id(), Epoch{}, OperationStage::open,
                                     beginning_title,    "",      Restore{self, false, true}};

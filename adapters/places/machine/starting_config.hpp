@@ -8,8 +8,8 @@ namespace quorate::machine {
 
 agent::Paths paths_of(const Layout& layout, Ordinal self);
 
-// The kept settings, or those of a rolling restart that is under way. Refused: its etcd cannot be
-// used.
+// The kept settings, or the new settings of a rolling restart that is under way. Refused: the etcd
+// that they name cannot be used.
 Result<agent::AgentConfig> starting_config(const Layout& layout, Ordinal self,
                                            const ChangeSharedFiles& change_files);
 

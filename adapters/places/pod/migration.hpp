@@ -63,8 +63,8 @@ class PodMigration {
     std::jthread awaiting_;
 };
 
-// Adds the condition Migrated to those of the agent once a migration is complete on this volume,
-// also that of an earlier pod.
+// Adds the condition Migrated to the agent's conditions once a migration is complete on this
+// volume, also if an earlier pod completed it.
 std::shared_ptr<Conditions> with_migrated(std::shared_ptr<Conditions> conditions,
                                           const disk::Volume& volume);
 

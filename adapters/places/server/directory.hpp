@@ -1,5 +1,5 @@
 // The directory of a server as a whole: what it holds, and how it is filled and emptied. After a
-// crash at any point it is that of a server, or else holds nothing that a server would start with.
+// crash at any point it holds a whole server, or else nothing that a server would start with.
 #pragma once
 
 #include <filesystem>

@@ -257,7 +257,7 @@ void Door::answer_question(Ordinal caller, const http::Call& call, const http::R
     });
 }
 
-// That of a killed command may hold a copy of the database.
+// The line that a killed command left open may hold a copy of the database.
 void Door::close_lines_later() {
     silence_timer_.set(questions::OpenLines::silence_max + seconds(1), [this] {
         question_tasks_.run([this] {

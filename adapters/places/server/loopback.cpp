@@ -142,7 +142,7 @@ Result<StoppedServers> StoppedServers::open(const machine::Layout& any) {
     return stopped;
 }
 
-// Each acceptor is synced before its messages are delivered, so a crash is as that of all servers.
+// Each acceptor is synced before its messages are delivered, so a crash is like one of all servers.
 Result<void> StoppedServers::carry_out(Ordinal first, consensus::Ready ready) {
     std::deque<std::pair<Ordinal, consensus::Envelope>> under_way;
     const auto take = [&](Ordinal from, consensus::Ready result) -> Result<void> {

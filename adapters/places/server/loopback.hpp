@@ -13,7 +13,7 @@
 
 namespace quorate::servers {
 
-// Writes the directories of a new cluster. `first_files` adds to those of server 0 before they are
+// Writes the directories of a new cluster. `first_files` adds files to server 0 before they are
 // in place. After a crash, scale_on_loopback() adds the servers that are missing.
 Result<void> found_on_loopback(const machine::Layout& any, const machine::Setup& setup,
                                std::uint32_t replicas, const machine::FileChange& first_files);

@@ -20,7 +20,7 @@ Result<void> ensure_certificates(const machine::Layout& layout, const LocalServe
 
 class ServerPlace final : public agent::Place {
   public:
-    // Refused: the directory is not that of a server, or its etcd cannot be used.
+    // Refused: the directory holds no server, or its etcd cannot be used.
     static Result<std::unique_ptr<agent::Place>> open(const machine::Layout& layout);
     ServerPlace(machine::Layout layout, agent::AgentConfig config);
 

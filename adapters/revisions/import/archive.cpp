@@ -75,7 +75,7 @@ fs::path unwrapped(fs::path name) {
     return name.lexically_normal();
 }
 
-// What all readers of one backup work for. Names are those in an archive, or that of the backup.
+// The state that all readers of one backup share. A name is a path in an archive, or the backup's.
 struct Search {
     Search(fs::path snapshot, const Unpacking& unpacking)
         : to(std::move(snapshot)), how(unpacking), size(how.size_max, to) {}

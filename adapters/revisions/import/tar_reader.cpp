@@ -65,7 +65,7 @@ std::string name_of(std::string_view header) {
     return prefix.empty() ? name : std::string(prefix) + "/" + name;
 }
 
-// Value of an attribute; each is a line "LENGTH KEY=VALUE\n", and LENGTH is that of the line.
+// Value of an attribute; each is a line "LENGTH KEY=VALUE\n", and LENGTH counts the whole line.
 std::optional<std::string_view> attribute(std::string_view lines, std::string_view key) {
     std::optional<std::string_view> found;
     while (!lines.empty()) {

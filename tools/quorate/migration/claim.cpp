@@ -108,7 +108,7 @@ Result<void> replace_claim(const machine::Layout& layout, const MigrationClaim& 
     });
 }
 
-// The claim comes first. Without the state that fits it, it is again that of a lost keeper.
+// The claim is written first. If no state follows it, the migration again has a lost keeper.
 Result<void> take_over_migration(const machine::Layout& layout, const MigrationClaim& seen,
                                  MigrationPhase from) {
     const migration::MigrationFiles files(layout.cluster());

@@ -28,7 +28,7 @@ bool migration_runs(const machine::Layout& layout);
 
 enum class Claiming {
     holds,   // the claim must be this server's
-    begins,  // or there is none, or that of a migration that is done
+    begins,  // or there is no claim, or its migration is done
     aborts,  // or there is none, as after a give-up of the servers that knew it
 };
 

@@ -24,10 +24,10 @@ struct MigrationReport {
     std::string server = {};  // on which they must be typed; empty: here
 };
 
-// Those of the cluster in this directory.
+// The files in which the server of this directory keeps its migration.
 migration::MigrationFiles migration_files(const machine::Layout& layout);
 
-// Also of one that is done.
+// The report on a migration that another server keeps, also after it is done.
 MigrationReport report_of(const machine::Layout& layout, const OthersMigration& other);
 // Refused, with the server on which to type this verb, or with the way on without that server.
 tl::unexpected<Failure> kept_elsewhere(const machine::Layout& layout, const OthersMigration& other,

@@ -19,7 +19,7 @@ class ServerRemote final : public LocalRemote {
     std::filesystem::path migration_folder() const override { return layout().cluster(); }
     std::string command_to_check_store(const std::string& store) const override;
     std::vector<AgentStatus> ask_agents();  // those that answer
-    // Needs a majority of the servers. Those of `quorate up` need not run.
+    // Needs a majority of the servers. Under `quorate up` they may be stopped.
     Result<void> change_shared_files(const machine::FileChange& change) const;
 
     std::string name() const override { return layout().home(); }
@@ -38,8 +38,8 @@ class ServerRemote final : public LocalRemote {
     Result<void> check_may_rebuild() const override;
     Result<std::unique_ptr<questions::Line>> line_to(Ordinal replica) const override;
 
-    // Calls the other servers, and says why those of `lost` must not be given up, with the next
-    // step.
+    // Calls the other servers, and says why the servers in `lost` must not be given up, with the
+    // next step.
     std::optional<std::string> refusal_of_give_up(const std::vector<Ordinal>& lost,
                                                   const consensus::ServerView& view);
 

@@ -15,12 +15,12 @@ namespace quorate::cli {
 
 using questions::CertificateFolder;
 
-// The folder on this machine or of the one server that was named, or else that of each pod.
+// The folder on this machine or of the one server that was named, or else each pod's folder.
 using CertificateListing = std::variant<CertificateFolder, std::vector<Reply<CertificateFolder>>>;
 
 Result<CertificateListing> certificates_in(const Remote& target,
                                            const std::vector<Replica>& replicas);
-// Reissues those of all replicas with new keys. Returns lines that say what was done.
+// Reissues every replica's certificates with new keys. Returns lines that say what was done.
 Result<std::string> renew_certificates(const Remote& target);
 
 class CaStore {

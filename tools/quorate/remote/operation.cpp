@@ -20,7 +20,7 @@ using agent::OperationReport;
 // Longer than an agent tries to write a request to the record, and than a restart of all agents.
 constexpr Span handover_patience = seconds(60);
 
-// The agents that answer, those of serving members first.
+// The agents that answer; agents whose member serves come first.
 std::vector<Ordinal> agents_to_ask(const ClusterStatus& status) {
     std::vector<Ordinal> agents;
     for (const bool ready : {true, false})

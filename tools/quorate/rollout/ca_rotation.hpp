@@ -12,7 +12,7 @@
 
 namespace quorate::cli {
 
-// Prints each step. `timeout` is that of watch_operation().
+// Prints each step. `timeout` is passed to watch_operation().
 Result<void> rotate_ca(Remote& target, CaStore& store, pki::CaRollout step, Span timeout);
 
 }  // namespace quorate::cli

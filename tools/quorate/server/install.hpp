@@ -10,7 +10,7 @@ namespace quorate::cli {
 
 inline constexpr const char* default_service_dir = "/var/lib/quorate";
 
-// That of the installed server, or else /var/lib/quorate.
+// The directory of the installed server, or else /var/lib/quorate.
 std::string service_dir();
 
 std::string unit_text(const std::filesystem::path& program, const std::filesystem::path& dir);

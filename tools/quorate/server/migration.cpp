@@ -242,7 +242,7 @@ class RunningCluster final : public migration::MigrationTarget {
         return false;
     }
 
-    // A database may take longer to restart than a lease lives: that of an API server lasts 15 s.
+    // A database may take longer to restart than a lease lives: an API server's lease lasts 15 s.
     void during(const std::function<void()>& call) override {
         const auto called = std::async(std::launch::async, call);
         while (called.wait_for(std::chrono::milliseconds(500)) != std::future_status::ready)
@@ -294,7 +294,7 @@ class RunningCluster final : public migration::MigrationTarget {
             static_cast<void>(files_.write_state(state_));  // only people read it
     }
 
-    // An earlier run may have left its restore to the agents. That of a lost keeper never ends.
+    // An earlier run may have left its restore to the agents. A lost keeper's restore never ends.
     Result<void> await_no_operation() {
         return await_cluster("the end of another operation", [&]() -> Result<bool> {
             const auto last = last_operation(*cluster_);

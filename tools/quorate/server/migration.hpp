@@ -15,7 +15,7 @@ namespace quorate::cli {
 // or deleted.
 Result<void> serve_migration_request(const machine::Layout& layout);
 
-// The replica that gets the copy: that of this server.
+// The replica that gets the copy: the one that this server runs.
 Ordinal migration_replica(const machine::Layout& layout);
 Result<agent::Seed> migration_seed(const machine::Layout& layout);
 

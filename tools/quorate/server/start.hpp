@@ -38,7 +38,7 @@ struct ServerArguments {
 
 void add_start_options(const Verb& verb, ServerArguments& arguments);
 
-// Founds or joins, unless the directory is that of a server already.
+// Founds or joins, unless the directory already holds a server.
 Result<servers::StartOutcome> start_server(const ServerArguments& arguments);
 
 // `quorate server`. Returns when the server is stopped or removed.

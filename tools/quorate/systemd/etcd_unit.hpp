@@ -27,7 +27,7 @@ struct OwnersProcess {
 
 class EtcdUnit {
   public:
-    // `named`: empty for the unit that is adopted, or else that of the only etcd on this machine.
+    // `named`: empty for the unit that is adopted, or else the unit of this machine's only etcd.
     // Refused: there is none, or another program manages that etcd; the message says what to do.
     static Result<EtcdUnit> find(const std::string& named);
 

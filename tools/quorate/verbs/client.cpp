@@ -116,7 +116,7 @@ std::string rights_text(const ClientRights& rights) {
 // Returns what the user may do. Without --prefix, a client that has rights gets no further ones.
 Result<std::string> grant_rights(const etcd::UserAdmin& users, const ClientArguments& arguments) {
     const ClientProgram& program = program_of(arguments);
-    // This role also marks the user as that of a client.
+    // This role also shows that the user belongs to a client.
     const std::string role = role_of_client(arguments.name);
     QUORATE_TRY(users.add_role(role));
     QUORATE_TRY(users.grant_role(arguments.name, role));

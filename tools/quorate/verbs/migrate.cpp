@@ -93,7 +93,7 @@ class MigrationCommand {
     }
 
   private:
-    // A person says that the clients have switched. The claim is no longer that of any server, so
+    // A person says that the clients have switched. The claim then belongs to no server, so
     // a keeper that returns leaves the old store closed.
     Result<void> finish_for_lost_keeper(const OthersMigration& other) {
         if (other.keeper != OthersMigration::Keeper::is_lost ||

@@ -165,7 +165,7 @@ class Upgrade {
         return {};
     }
 
-    // etcd raises it within seconds. Until then the status looks like that of a prepared downgrade.
+    // etcd raises it within seconds. Until then it looks as if a downgrade were prepared.
     void await_storage_version() {
         const auto is_behind = [&](const MemberReport& member) {
             return !member.storage_version.empty() &&

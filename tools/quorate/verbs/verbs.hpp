@@ -24,7 +24,7 @@ void add_report(const Verb& program, NewLocator new_locator);
 void add_report_also_of_files(const Verb& program);
 void add_snapshot(const Verb& program, NewLocator new_locator);
 void add_snapshot_also_of_any_etcd(const Verb& program, NewLocator new_locator);
-// The `apply` of the first repeats the options of `plan`; that of the second needs only the token.
+// `apply` repeats the options of `plan`; with a kept plan it needs only the token.
 void add_restore(const Verb& program, NewLocator new_locator);
 Verb add_restore_with_kept_plan(const Verb& program, NewLocator new_locator);
 void add_recover(const Verb& program, NewLocator new_locator);
