@@ -66,9 +66,14 @@ void name_silent_server(Finding& problem, const machine::Layout& layout,
         problem.next_step = {"run quorate status on that server"};
         return;
     }
+    if (layout.is_of_up() && !has_server(layout.of_replica(replica))) {
+        problem.what = layout.of_replica(replica).root().string() + " holds no server";
+        problem.doing = "replaces the server while a majority of the servers answers";
+        problem.next_step = {view.missing.empty() ? "wait" : "see the last problem"};
+        return;
+    }
     const std::string* address = view.addresses.find(replica);
-    problem.what = "server " + server->name + " does not answer" +
-                   (address == nullptr ? "" : " at " + *address);
+    problem.what = "the server does not answer" + (address == nullptr ? "" : " at " + *address);
     problem.next_step = {"start it, or repair its network"};
     if (layout.is_of_up())
         problem.next_step = {
@@ -81,8 +86,8 @@ void name_silent_server(Finding& problem, const machine::Layout& layout,
 
 // The last problem is the one to deal with first.
 std::optional<Finding> problem_of_servers(const consensus::ServerView& view,
-                                          const agent::MemberReports& members,
-                                          const Doubts& doubts) {
+                                          const agent::MemberReports& members, const Doubts& doubts,
+                                          bool is_of_up) {
     const StepAction leave_alone = agent::verb_action({"server", "leave", "--alone"});
     if (!view.original_at.empty())
         return Finding{Topic::quorum,
@@ -134,9 +139,10 @@ std::optional<Finding> problem_of_servers(const consensus::ServerView& view,
         "no majority of the servers answers; missing: " +
             servers::names_of_servers(*view.state, view.missing),
         "keeps all data; no etcd is started, and no member is replaced",
-        {"bring them back, and let no firewall close Quorate's ports. After a change of addresses, "
-         "give the new address of one server to the others with --server. Only if they are lost "
-         "for good",
+        {is_of_up ? "bring their directories back. Only if they are lost for good"
+                  : "bring them back, and let no firewall close Quorate's ports. After a change of "
+                    "addresses, give the new address of one server to the others with --server. "
+                    "Only if they are lost for good",
          agent::verb_action(
              {"server", "give-up", servers::names_of_servers(*view.state, view.missing, " ")})}};
 }
@@ -340,7 +346,8 @@ Result<ClusterStatus> ServerRemote::status() {
         add_problems_of_owners_files(layout(), local_.self.replica, status);
     else if (!local_.options.is_on_loopback)
         add_former_addresses(status);
-    if (const auto problem = problem_of_servers(*view, status.members, doubts())) {
+    if (const auto problem =
+            problem_of_servers(*view, status.members, doubts(), layout().is_of_up())) {
         // The agents' advice needs a record that can be written.
         std::erase_if(status.problems,
                       [](const Finding& one) { return one.topic == Topic::quorum; });
@@ -364,9 +371,10 @@ std::optional<std::string> ServerRemote::refusal_of_give_up(const std::vector<Or
                                    ", or switch that server off and repeat this";
     switch (refusal->cause) {
         case GiveUpCause::majority_answers:
-            return "a majority of the servers answers, so none was given up; for a lost server, "
-                   "run " +
-                   command("server remove NAME");
+            return "a majority of the servers answers, so none was given up; " +
+                   (layout().is_of_up()
+                        ? "quorate up replaces a lost server by itself"
+                        : "for a lost server, run " + command("server remove NAME"));
         case GiveUpCause::others_are_missing:
             return "you named " + servers::names_of_servers(*view.state, lost) +
                    ", and the missing servers are " +
@@ -381,11 +389,13 @@ std::optional<std::string> ServerRemote::refusal_of_give_up(const std::vector<Or
 }
 
 Result<void> ServerRemote::check_may_rebuild() const {
-    if (const auto view = servers::ask_view(layout()); view && problem_of_servers(*view, {}, {})) {
+    const bool is_of_up = layout().is_of_up();
+    if (const auto view = servers::ask_view(layout());
+        view && problem_of_servers(*view, {}, {}, is_of_up)) {
         // Other threads may be using the doors of this object.
         ServerRemote caller(layout());
         const ClusterStatus seen = QUORATE_TRY(caller.status());
-        const Finding problem = *problem_of_servers(*view, seen.members, caller.doubts());
+        const Finding problem = *problem_of_servers(*view, seen.members, caller.doubts(), is_of_up);
         return refused(problem.what + "; " + spell(prompt(), problem.next_step), "");
     }
     return {};

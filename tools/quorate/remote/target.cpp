@@ -34,7 +34,12 @@ std::vector<Replica> chosen_replicas(const Remote& target, const TargetArguments
     if (!arguments.replica) return replicas;
     for (const Replica& one : replicas)
         if (std::to_string(one.ordinal.value) == *arguments.replica) return {one};
-    std::erase_if(replicas, [&](const Replica& one) { return one.host != *arguments.replica; });
+    // Under `quorate up`, status lists server 2 by the name of its member and directory, server-2.
+    std::erase_if(replicas, [&](const Replica& one) {
+        const bool is_number = one.host == std::to_string(one.ordinal.value);
+        return one.host != *arguments.replica &&
+               !(is_number && "server-" + one.host == *arguments.replica);
+    });
     return replicas;
 }
 

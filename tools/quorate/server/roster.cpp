@@ -181,7 +181,10 @@ Result<void> give_up_servers(const machine::Layout& layout, const std::vector<st
     const consensus::SharedState& state = *view.state;
     consensus::GiveUpAcceptors give_up;
     for (const std::string& name : names) {
-        const auto server = server_named(state, name);
+        // Under `quorate up`, status lists server 2 as server-2.
+        const std::string_view prefix = "server-";
+        const bool has_prefix = layout.is_of_up() && name.starts_with(prefix);
+        const auto server = server_named(state, has_prefix ? name.substr(prefix.size()) : name);
         if (!server) return no_such_server(state, name);
         give_up.lost.push_back(server->replica);
     }
