@@ -3,7 +3,12 @@
 namespace quorate::machine {
 
 bool Layout::sockets_fit() const {
-    return running(Ordinal{0}, "agent", ".sock").string().size() <= socket_path_max;
+    const std::filesystem::path inside = running(Ordinal{0}, "agent", ".sock");
+    if (inside.string().size() > socket_path_max) return false;
+    // A command may come through a short symlink to a server that was started with the long path.
+    std::error_code none;
+    return !std::filesystem::is_symlink(sockets(), none) ||
+           std::filesystem::weakly_canonical(inside, none).string().size() <= socket_path_max;
 }
 
 std::filesystem::path Layout::socket(Ordinal ordinal) const {

@@ -11,7 +11,7 @@ etcd::Tls client_keys_of(const Layout& layout) {
 
 Result<void> write_client_env(const Layout& layout, const std::optional<etcd::Tls>& tls,
                               const std::string& urls) {
-    std::string text = "# For etcdctl:  . " + layout.client_env().string() + "\n";
+    std::string text = "# For etcdctl: source this file in a shell.\n";
     text +=
         "# Some commands need a single endpoint. Override ETCDCTL_ENDPOINTS; --endpoints would "
         "conflict with it:\n";

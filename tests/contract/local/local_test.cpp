@@ -171,6 +171,12 @@ TEST_F(Sockets, LieInADirectoryOfTheirOwnThatEveryProcessFinds) {
     EXPECT_EQ(far.socket(Ordinal{1}), socket) << "whatever the environment";
 }
 
+TEST_F(Sockets, AreFoundThroughAShortSymlinkToTheDirectory) {
+    ASSERT_EQ(refusal(), "");
+    fs::create_directory_symlink(far.root(), dir / "s");
+    EXPECT_EQ(Layout(dir / "s").socket(Ordinal{1}), far.socket(Ordinal{1}));
+}
+
 TEST_F(Sockets, LieInTheRuntimeDirectoryWhenThatIsForThisUserAlone) {
     const fs::path runtime = dir / "run";
     fs::create_directory(runtime);
@@ -259,7 +265,8 @@ TEST_F(SignedRecord, IsWhatWasWritten) {
 TEST_F(SignedRecord, OfEachReleaseIsStillAccepted) {
     int releases = 0;
     for (const fs::path& folder : fs::directory_iterator(std::getenv("QUORATE_GOLDEN_RECORDS"))) {
-        const auto read = read_record(folder / "record.json", {folder, [](const std::string&) {}});
+        const Seal seal(folder, [](const std::string&) {});
+        const auto read = seal.open(**read_file(folder / "record.json"), "record");
         ASSERT_TRUE(read && *read) << folder;
         EXPECT_EQ((*read)->stage, RecordStage::formed);
         EXPECT_EQ((*read)->replicas.size(), 3U);
