@@ -71,7 +71,7 @@ class Command(InFolder):
         kubectl.chmod(0o700)
         ran = subprocess.run(["kubectl-quorate", "report", "--namespace", "n", "--kubectl", kubectl], executable=QUORATE,
                              cwd=self.folder, capture_output=True, text=True, check=True)
-        self.assertRegex(ran.stdout, "covers n/replica .* of replicas 0 and 2;")
+        self.assertRegex(ran.stdout, "covers n/replica .* of pods replica-0 and replica-2;")
         self.assertIn("Left out: replica-1", ran.stderr)
 
 

@@ -247,7 +247,7 @@ TEST_F(KubectlQuorate, AReplicaThatDoesNotExistIsBadInputAndOneWithoutAPodIsUnre
     make_statefulset("one");
     for (Words words : {Words{"log"}, {"explain"}, {"journal", "export", "--to", dir.path()}}) {
         words.insert(words.end(), {"--replica", "3"});
-        EXPECT_THAT(quorate(words).err, HasSubstr("--replica: one has no replica 3"));
+        EXPECT_THAT(quorate(words).err, HasSubstr("--replica: one has no pod one-3"));
         words.back() = "2";
         const Ran ran = quorate(words);
         EXPECT_EQ(ran.status, unreachable) << words[0];

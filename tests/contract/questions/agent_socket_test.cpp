@@ -112,7 +112,7 @@ TEST_F(Socket, ARequestThatIsTooLargeIsNotRead) {
 
 TEST_F(Socket, AQuestionForTheVolumeIsNotSupported) {
     const auto server = serve();
-    EXPECT_EQ(ask(line, SalvagedBytes{}).error().cause, FailureCause::unsupported);
+    EXPECT_EQ(ask(line, Survey{}).error().cause, FailureCause::unsupported);
 }
 
 TEST_F(Socket, DecisionsAfterTheLastOneAreWaitedFor) {

@@ -114,7 +114,7 @@ TEST(Keys, ABadValueIsRefusedByName) {
          {"probe_period=1", "probe_period=", "probe_period=1ms", "probe_period=-1s",
           "unresponsive_after=soon", "snapshot_count=0", "snapshot_count=many",
           "snapshot_count=5000000000", "journal_bytes_max=10", "journal_bytes_max=1KiB",
-          "etcd_arguments=quota", "grace_period=100000h", "peers_over=udp", "peers_over="}) {
+          "etcd_arguments=quota", "grace_period=100000h"}) {
         const std::string text = why(set(choices, assignment));
         const std::string given = assignment;
         EXPECT_TRUE(text.starts_with(given.substr(0, given.find('=')) + ": \"")) << text;
@@ -190,7 +190,7 @@ TEST_F(Yaml, ADamagedSetupIsRefusedWithTheNextStep) {
     std::ofstream(dir / "setup.json") << "{\"format\": 1";
     const auto read = machine::read_setup(dir / "setup.json");
     ASSERT_FALSE(read);
-    EXPECT_NE(read.error().what.find("quorate up"), std::string::npos);
+    EXPECT_NE(read.error().what.find("restart this server"), std::string::npos);
 }
 
 TEST(SettingsPage, ListsEveryKeyWithItsDefault) {
