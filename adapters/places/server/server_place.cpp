@@ -101,16 +101,18 @@ Result<void> use_adopted_addresses(const machine::Layout& layout, const LocalSer
     return {};
 }
 
-// For a server that has missed the last step of a CA rotation. Between the two steps it keeps its
-// certificates, since clients may still trust the former CA alone.
+// Reissues what the former CA has signed, also on a server that has missed a step of the rotation.
+// Between the two steps only client.crt changes, since clients may still trust the former CA alone.
 Result<void> leave_former_ca(const machine::Layout& layout) {
     const auto ca = QUORATE_TRY(pki::read_ca(layout.pki()));
-    if (ca && pki::stage_of(*ca) == pki::Stage::next_signs) return {};
+    const bool is_between_steps = ca && pki::stage_of(*ca) == pki::Stage::next_signs;
     const std::vector<pki::Listed> listed = QUORATE_TRY(pki::list(layout.pki()));
-    const auto is_of_former_ca = [&](const pki::Listed& one) {
-        return one.file != "ca.crt" && one.signed_by != listed.front().fingerprint;
+    const auto is_due = [&](const pki::Listed& one) {
+        return (is_between_steps ? one.file == "client.crt" : one.file != "ca.crt") &&
+               one.signed_by != listed.front().fingerprint;
     };
-    if (std::ranges::any_of(listed, is_of_former_ca)) QUORATE_TRY(pki::renew(layout.pki()));
+    if (std::ranges::none_of(listed, is_due)) return {};
+    QUORATE_TRY(is_between_steps ? pki::renew(layout.pki(), {"client"}) : pki::renew(layout.pki()));
     return {};
 }
 
