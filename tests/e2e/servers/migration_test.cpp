@@ -29,7 +29,9 @@ struct MigratingServers : Servers {
         source = {url};
         Writer::Clients clients;
         clients.push_back(etcd::Client::create({url, ""}, std::nullopt).value());
-        old_writer.emplace(std::move(clients));
+        // Three voters on a busy machine may replay fewer than the usual twenty writes a second.
+        // The migration would then rightly never close its source.
+        old_writer.emplace(std::move(clients), std::chrono::milliseconds(250));
         ASSERT_TRUE(old_writer->goes_on());
     }
     Keys keys_in_old_etcd() const { return keys_of({"etcdctl", "--endpoints", source.front()}); }
