@@ -10,6 +10,7 @@
 #include "adapters/clock/clock.hpp"
 #include "adapters/http/client.hpp"
 #include "adapters/pki/pki.hpp"
+#include "adapters/process/recorded_process.hpp"
 #include "adapters/process/usage.hpp"
 #include "tests/e2e/support/lifecycle.hpp"
 #include "tests/support/mount.hpp"
@@ -133,11 +134,14 @@ TEST_F(Health, AnEtcdThatIsKilledAgainAndAgainIsNotReadyInBetween) {
 TEST_F(Health, ExpiredCertificatesAreRenewedOnceThatIsPossible) {
     form(replicas(1));
     const fs::path pki = cluster().layout().pki();
-    // Agents would renew them at once.
-    cluster().while_dead({0}, [&] {
-        ASSERT_TRUE(pki::renew(pki, {"peer"}, clock::wall() - hours(24) * 400));
-        fs::rename(pki / "ca.key", scratch / "ca.key");
-    });
+    // The agent would renew them at once. Its server stays, since none starts without ca.key.
+    const pid_t server = process::running_process(cluster().layout().server_pid()).value().pid();
+    ASSERT_EQ(::kill(server, SIGSTOP), 0);
+    for (const pid_t pid : cluster().processes_of(0))
+        ::kill(pid, SIGKILL);
+    EXPECT_TRUE(pki::renew(pki, {"peer"}, clock::wall() - hours(24) * 400));
+    fs::rename(pki / "ca.key", scratch / "ca.key");
+    ASSERT_EQ(::kill(server, SIGCONT), 0);
     const auto found = await_problem(0, "peer.crt expired");
     expect_not_ready(0);
     EXPECT_NE(found.dump().find("ca.key"), std::string::npos) << found;
