@@ -90,7 +90,7 @@ std::string describe_candidates(store::ObjectStore& store, const Listed& listed,
     }
     if (candidates.size() > candidates_shown_max)
         text += ", and " + std::to_string(candidates.size() - candidates_shown_max) +
-                " more that quorate snapshot list shows";
+                " more that quorate backup list shows";
     return text;
 }
 
@@ -103,7 +103,7 @@ std::string describe(const Undecided& undecided, store::ObjectStore& store, cons
             return "contains no snapshots";
         case Undecided::Why::no_match:
             if (!request.snapshot.empty())
-                return "has no snapshot named " + request.snapshot + "; see quorate snapshot list";
+                return "has no snapshot named " + request.snapshot + "; see quorate backup list";
             return "has no backup of " +
                    (request.timeline.empty() ? "cluster " + request.cluster
                                              : "timeline " + request.timeline) +

@@ -69,7 +69,7 @@ void Drill::begin(const std::string& name, const Result<std::filesystem::path>& 
     workplace_ = *workplace;
     process::Spec spec;
     spec.program = own_program();
-    spec.arguments = {"snapshot", "verify", place_, name};
+    spec.arguments = {"backup", "verify", place_, name};
     if (!etcd_.empty()) spec.arguments.insert(spec.arguments.end(), {"--etcd", etcd_});
     spec.environment = whole_environment();
     std::erase_if(spec.environment,
@@ -100,7 +100,7 @@ std::optional<BackupOutcome> Drill::ended() {
         : how.last_line.starts_with(own_name) ? how.last_line.substr(own_name.size())
                                               : how.last_line;
     trouble_ = "the drill failed to restore " + snapshot_ + ": " + cause +
-               "; to try it by hand: quorate snapshot verify " + as_word(place_) + " " + snapshot_;
+               "; to try it by hand: quorate backup verify " + as_word(place_) + " " + snapshot_;
     warn_(trouble_);
     const bool is_damaged = how.status == static_cast<int>(Exit::snapshot);
     return is_damaged ? BackupOutcome::unrestorable : BackupOutcome::failed;

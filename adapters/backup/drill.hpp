@@ -1,5 +1,5 @@
 // Restores the newest snapshot of a continuous backup from time to time, with the changes after it,
-// into an etcd of its own, as `quorate snapshot verify` does. That runs in a child process, so that
+// into an etcd of its own, as `quorate backup verify` does. That runs in a child process, so that
 // new changes need not wait for it.
 #pragma once
 

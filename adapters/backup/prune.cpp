@@ -20,16 +20,16 @@ void warn_of(const Manifest& snapshot, RetentionVerdict::Oddity oddity, const Wa
         case RetentionVerdict::Oddity::dated_after_now:
             return warn(snapshot.name + ": is dated " + utc_text(snapshot.taken_at) +
                         ", so a clock is or was wrong; it stays and counts for no rule; to delete "
-                        "it: quorate snapshot delete");
+                        "it: quorate backup delete");
         case RetentionVerdict::Oddity::before_shrinking:
             return warn(snapshot.name + ": holds " + render_keys(snapshot.content.keys) +
                         ", and the next snapshot less than half of them, so it stays; if the "
-                        "deletion was meant, run quorate snapshot prune");
+                        "deletion was meant, run quorate backup prune");
         case RetentionVerdict::Oddity::order_unknown:
             return warn(snapshot.name +
                         ": has a later state than a snapshot that was taken after it, so nothing "
                         "of this cluster is deleted; delete the unwanted history with quorate "
-                        "snapshot delete");
+                        "backup delete");
     }
 }
 

@@ -93,7 +93,7 @@ Result<std::unique_ptr<ObjectStore>> open_directory(const std::string& url) {
 Result<std::unique_ptr<ObjectStore>> open_in_pod(const std::string& url) {
     if (std::getenv("KUBERNETES_SERVICE_HOST") == nullptr)
         return refused(
-            "is a directory inside a pod; from outside the pod, use kubectl quorate snapshot", url);
+            "is a directory inside a pod; from outside the pod, use kubectl quorate backup", url);
     const fs::path path = url.substr(in_pod.size());
     if (!path.is_absolute())
         return refused("needs an absolute path, such as container:///backups", url);

@@ -65,7 +65,7 @@ Result<void> add_log(const disk::MemberFiles& files, const std::string& etcd,
         fetched.losses.push_back(
             {LossKind::log, "has its last writes only in its log, which could not be replayed (" +
                                 replayed.error().what +
-                                "); quorate snapshot create --data DIR --etcd PATH can use another "
+                                "); quorate backup create --data DIR --etcd PATH can use another "
                                 "etcd for that"});
     }
     return {};

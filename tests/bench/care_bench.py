@@ -202,7 +202,7 @@ def life(options):
         with step(figures, "lose a volume", cluster):
             cluster.replace()
         with step(figures, "back up", cluster):
-            quorate("snapshot", "create", "file://" + store)
+            quorate("backup", "create", "file://" + store)
         with step(figures, "restore", cluster):
             plan = json.loads(quorate("restore", "plan", "file://" + store, "--output", "json", to=subprocess.PIPE))
             quorate("restore", "apply", "--approve", plan["plan_id"], "--timeout", "1h")

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""`quorate snapshot create` against `etcdctl snapshot save`, `zstd -3` and a copy, and `quorate up --from` against a
+"""`quorate backup create` against `etcdctl snapshot save`, `zstd -3` and a copy, and `quorate up --from` against a
 restart of the same store, with and without changes after the snapshot; prints one JSON object.
 
     tests/bench/snapshot_bench.py [--quorate build/tools/quorate/quorate] [--mib 300] [--changes 50000] [--repeat 3]
@@ -103,7 +103,7 @@ def main():
             (place / "other").mkdir()
             own, by_hand = [], []
             for _ in range(options.repeat):
-                own.append(timed(options.quorate, "snapshot", "create", place / "store", "--endpoint", url))
+                own.append(timed(options.quorate, "backup", "create", place / "store", "--endpoint", url))
                 memory = resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss / 1024
                 by_hand.append(timed("sh", "-c", f"etcdctl --endpoints {url} snapshot save {place}/x.db && "
                                      f"zstd -3 -q -f {place}/x.db -o {place}/x.zst && cp {place}/x.zst {place}/other/ && sync"))

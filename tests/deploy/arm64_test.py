@@ -35,7 +35,7 @@ class SameOnBoth(unittest.TestCase):
     def test_golden_backups_give_the_same_database(self):
         for store in (ROOT / "tests/golden/backups").iterdir():
             with tempfile.TemporaryDirectory() as folder:
-                here, there = self.both("quorate", "snapshot", "get", f"file://{store}", "--dir", folder, "--to", "-")
+                here, there = self.both("quorate", "backup", "get", f"file://{store}", "--dir", folder, "--to", "-")
             self.assertEqual((here[0], there[0]), (0, 0))
             self.assertEqual(hashlib.sha256(here[1]).digest(), hashlib.sha256(there[1]).digest())
 

@@ -71,7 +71,7 @@ class Release(unittest.TestCase):
         self.addCleanup(quorate, "down")
         quorate("wait", "--for", "steady", "--timeout", "2m")
         deadline = time.monotonic() + 120
-        while "drill" not in quorate("snapshot", "list", store):
+        while "drill" not in quorate("backup", "list", store):
             if time.monotonic() > deadline:
                 self.fail(quorate("status"))
             time.sleep(0.2)  # the poll period

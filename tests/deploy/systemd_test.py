@@ -245,7 +245,7 @@ class FromUpToAServer(WithMachines):
     def test_sudo_decrypts_with_a_key_in_her_home(self):
         self.a.must("install -d -o quorate /srv/store")
         self.as_ann("chmod 700 .; age-keygen -o key.txt;"
-                    "sudo quorate snapshot create file:///srv/store --encrypt-to $(age-keygen -y key.txt)")
+                    "sudo quorate backup create file:///srv/store --encrypt-to $(age-keygen -y key.txt)")
         plan = self.as_ann("sudo quorate restore plan file:///srv/store --identity key.txt")
         self.as_ann("sudo " + re.search(r"quorate restore apply .*", plan).group())
 
@@ -335,7 +335,7 @@ class InstalledServers(WithMachines):
     def test_operations_work_in_the_sandbox(self):
         for server in self.servers:
             server.must("install -d -o quorate /srv/store")
-        self.a.must("quorate snapshot create file:///srv/store")
+        self.a.must("quorate backup create file:///srv/store")
         self.etcdctl("put greeting overwritten")
         self.b.must("quorate set quota=3GiB")
         self.c.must("quorate certificates rotate --ca")
@@ -371,7 +371,7 @@ class InstalledServers(WithMachines):
     def test_the_manual_leads_to_the_backup_when_all_disks_are_lost(self):
         for server in self.servers:
             server.must("install -d -o quorate /srv/store")
-        self.a.must("quorate snapshot create file:///srv/store")
+        self.a.must("quorate backup create file:///srv/store")
         for server in self.servers:
             server.must("systemctl stop quorate; find /var/lib/quorate -mindepth 1 -delete")
         forget, found = commands_in("docs/servers/failures.md", "## All disks are lost")

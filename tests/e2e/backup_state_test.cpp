@@ -105,10 +105,10 @@ TEST_F(BackupOfCluster, StaysEncryptedAfterItWasOffAndTheSetupWasLost) {
 
 TEST_F(BackupOfCluster, GivesItsKeyToASnapshotByHand) {
     enable({store, "--encrypt-to", public_key()});
-    const Ran ran = cluster.command({"snapshot", "create", store, "--output", "json"});
+    const Ran ran = cluster.command({"backup", "create", store, "--output", "json"});
     ASSERT_EQ(ran.status, 0) << ran.err;
     const std::string name = nlohmann::json::parse(ran.out)["name"];
-    const Ran got = cluster.command({"snapshot", "get", store, name, "--to", dir / "plain.db"});
+    const Ran got = cluster.command({"backup", "get", store, name, "--to", dir / "plain.db"});
     EXPECT_TRUE(has(got.err, "is encrypted")) << got.err;
 }
 
@@ -130,7 +130,7 @@ TEST_F(BackupOfCluster, AChangeThatTheNextUpWouldUndoIsRefused) {
 
 TEST_F(BackupOfCluster, ARestoreWithoutABackupSaysSoAndPrintsTheCommand) {
     cluster.put("key", "value");
-    ASSERT_EQ(cluster.command({"snapshot", "create", store}).status, 0);
+    ASSERT_EQ(cluster.command({"backup", "create", store}).status, 0);
     cluster.stop_all();
     std::filesystem::remove_all(cluster.layout().root());
     cluster.start({"--from", store});

@@ -161,7 +161,7 @@ TEST_F(LongBackup, MissesNoChangeWhereverItsWritersAreKilled) {
     const test::Process last = follow();
     const fs::path db = dir / "restored.db";
     cluster.await("the newest revision", [&] {
-        return run({quorate_binary(), "snapshot", "get", store, "--revision", newest, "--to", db})
+        return run({quorate_binary(), "backup", "get", store, "--revision", newest, "--to", db})
                    .status == 0;
     });
     EXPECT_EQ(content_of(db), now) << text_of(dir / "follow.log");
@@ -176,17 +176,17 @@ TEST_F(LongBackup, ListsOnlyWholeSnapshotsWhereverACreationIsKilled) {
     for (int i = 0; i < 500; ++i)
         cluster.serving_client()->put(std::to_string(i), std::string(20'000, 'x'), seconds(10));
     const auto began = Monotonic::now();
-    ASSERT_EQ(cluster.command({"snapshot", "create", store}).status, 0);
+    ASSERT_EQ(cluster.command({"backup", "create", store}).status, 0);
     const std::chrono::duration<double> whole = Monotonic::now() - began;
     std::uniform_real_distribution<> part(0, 1.2);
     for (int round = 0; round < 140; ++round) {
         Process killed(
-            {quorate_binary(), "snapshot", "create", store, "--dir", cluster.layout().home()},
+            {quorate_binary(), "backup", "create", store, "--dir", cluster.layout().home()},
             dir / "create.log");
         std::this_thread::sleep_for(whole * part(random));  // any moment: no event announces it
         killed.kill();
     }
-    const Ran listed = run({quorate_binary(), "snapshot", "list", store, "--output", "json"});
+    const Ran listed = run({quorate_binary(), "backup", "list", store, "--output", "json"});
     ASSERT_EQ(listed.status, 0) << listed.err;
     const auto snapshots = nlohmann::json::parse(listed.out);
     EXPECT_GT(snapshots.size(), 5U);
@@ -194,7 +194,7 @@ TEST_F(LongBackup, ListsOnlyWholeSnapshotsWhereverACreationIsKilled) {
     for (const auto& snapshot : snapshots) {
         const std::string name = snapshot["name"];
         const fs::path db = dir / (name + ".db");
-        const Ran got = run({quorate_binary(), "snapshot", "get", store, name, "--to", db});
+        const Ran got = run({quorate_binary(), "backup", "get", store, name, "--to", db});
         EXPECT_EQ(got.status, 0) << got.err;
         EXPECT_EQ(revisions::read_content(db)->keys, snapshot["keys"].get<std::uint64_t>());
         fs::remove(db);
@@ -233,14 +233,14 @@ TEST(BackupOfAgents, GoesOnWithTheNextLeaderAndBringsEverythingBack) {
     put("second");
     cluster.erase("deleted");
     await_backup_by_the_leader();
-    const Ran listed = run({quorate_binary(), "snapshot", "list", store, "--output", "json"});
+    const Ran listed = run({quorate_binary(), "backup", "list", store, "--output", "json"});
     EXPECT_EQ(nlohmann::json::parse(listed.out).size(), 1U) << listed.out;
     cluster.await("a comparison with a member", [&] {
         const nlohmann::json seen = backup();
         return seen.value("proven_until_us", std::int64_t{0}) > killed;
     });
     cluster.await("a drill", [&] { return backup().value("drilled_at_us", 0LL) > 0; });
-    const Ran got = run({quorate_binary(), "snapshot", "get", store, "--before-delete", "deleted",
+    const Ran got = run({quorate_binary(), "backup", "get", store, "--before-delete", "deleted",
                          "--to", dir / "before.db"});
     EXPECT_EQ(got.status, 0) << got.err;
     const Ran plan = cluster.command(
@@ -293,11 +293,11 @@ struct BackupWithoutItsStore : testing::Test {
         for (const char* key : {"second", "first"})
             cluster->await(std::string("the moment before ") + key + " was deleted", [&] {
                 const fs::path db = dir / (std::string(key) + ".db");
-                return run({quorate_binary(), "snapshot", "get", store, "--before-delete", key,
+                return run({quorate_binary(), "backup", "get", store, "--before-delete", key,
                             "--to", db})
                            .status == 0;
             });
-        const Ran listed = run({quorate_binary(), "snapshot", "list", store, "--output", "json"});
+        const Ran listed = run({quorate_binary(), "backup", "list", store, "--output", "json"});
         EXPECT_EQ(nlohmann::json::parse(listed.out).size(), 1U) << listed.out;
     }
 
@@ -387,10 +387,10 @@ TEST_F(SharedStore, KeepsTheSnapshotsOfEachCluster) {
     Cluster first(one());
     Cluster second(one());
     put(first, "a");
-    ASSERT_EQ(first.command({"snapshot", "create", store}).status, 0);
+    ASSERT_EQ(first.command({"backup", "create", store}).status, 0);
     const auto of_first = names();
-    ASSERT_EQ(second.command({"snapshot", "create", store}).status, 0);
-    ASSERT_EQ(second.command({"snapshot", "create", store, "--keep", "last=1"}).status, 0);
+    ASSERT_EQ(second.command({"backup", "create", store}).status, 0);
+    ASSERT_EQ(second.command({"backup", "create", store, "--keep", "last=1"}).status, 0);
     const auto left = names();
     EXPECT_TRUE(std::includes(left.begin(), left.end(), of_first.begin(), of_first.end()));
     EXPECT_EQ(left.size(), 4U);
@@ -417,9 +417,9 @@ TEST_F(SharedStore, GivesWhatComesBeforeADamagedChangeOnlyWithConsent) {
     ASSERT_TRUE(second.ends_with(".tail.zst")) << second;
     fs::resize_file(store / second, 10);
     const fs::path db = dir / "x.db";
-    EXPECT_EQ(run({quorate_binary(), "snapshot", "get", store, "--to", db}).status, 5);
+    EXPECT_EQ(run({quorate_binary(), "backup", "get", store, "--to", db}).status, 5);
     const Ran got = run(
-        {quorate_binary(), "snapshot", "get", store, "--to", db, "--accept-loss", "later-changes"});
+        {quorate_binary(), "backup", "get", store, "--to", db, "--accept-loss", "later-changes"});
     EXPECT_EQ(got.status, 0) << got.err;
     EXPECT_NE(got.err.find("is damaged"), std::string::npos) << got.err;
     EXPECT_EQ(revisions::read_content(db)->keys, 1U);
@@ -459,7 +459,7 @@ TEST_F(SharedStore, IsRestoredInDrillsAndGetsANewSnapshotWhenOneFails) {
         dir / "follow.log");
     const auto list = [&] {
         return nlohmann::json::parse(
-            run({quorate_binary(), "snapshot", "list", store, "--output", "json"}).out);
+            run({quorate_binary(), "backup", "list", store, "--output", "json"}).out);
     };
     const auto await_drill_of = [&](std::size_t count) {
         cluster.await("a drill of snapshot " + std::to_string(count), [&] {
@@ -474,7 +474,7 @@ TEST_F(SharedStore, IsRestoredInDrillsAndGetsANewSnapshotWhenOneFails) {
     data << "damaged" << std::flush;
     await_drill_of(2);
     const std::string log = text_of(dir / "follow.log");
-    EXPECT_NE(log.find("quorate snapshot verify " + store.string() + " " + name), std::string::npos)
+    EXPECT_NE(log.find("quorate backup verify " + store.string() + " " + name), std::string::npos)
         << log;
 }
 

@@ -128,7 +128,7 @@ TEST_F(NamedClients, CanBePutRightAfterARestore) {
     const std::string store = "file://" + (dir / "store").string();
     fs::create_directory(dir / "store");
     must({"client", "add", "k3s"});
-    must({"snapshot", "create", store});
+    must({"backup", "create", store});
     must({"client", "remove", "k3s"});
     must({"client", "add", "shop", "--prefix", "/shop/"});
     const auto plan = nlohmann::json::parse(must({"restore", "plan", store, "--output", "json"}));
@@ -226,7 +226,7 @@ struct EtcdWithPassword : NamedClients {
                             (url.starts_with("https") ? " --cacert " + ca.string() : ""));
     }
     Ran snapshot(const Words& more) const {
-        Words words{quorate_binary(), "snapshot", "create", "file://" + (dir / "store").string(),
+        Words words{quorate_binary(), "backup", "create", "file://" + (dir / "store").string(),
                     "--endpoint",     url};
         words.insert(words.end(), more.begin(), more.end());
         return run(words);

@@ -17,7 +17,7 @@ struct PartialRestore : testing::Test {
         cluster.emplace(Cluster::Options{.replicas = 1, .set = {"backup_store=" + store}});
         cluster->await("the first snapshot", [&] {
             const Ran listed =
-                run({quorate_binary(), "snapshot", "list", store, "--output", "json"});
+                run({quorate_binary(), "backup", "list", store, "--output", "json"});
             return listed.status == 0 && !nlohmann::json::parse(listed.out).empty();
         });
     }
@@ -94,7 +94,7 @@ TEST_F(LongPartialRestore, TakesTheNewestSnapshotIfTheBackupEndsBeforeTheDeletio
     std::filesystem::create_directory(store);
     cluster.emplace(Cluster::Options{.replicas = 1, .set = {}});
     cluster->put("a", "saved");
-    ASSERT_EQ(cluster->command({"snapshot", "create", store}).status, 0);
+    ASSERT_EQ(cluster->command({"backup", "create", store}).status, 0);
     cluster->erase("a");
     const Ran applied = apply(plan({"--key", "a"}));
     ASSERT_EQ(applied.status, 0) << applied.err;

@@ -187,7 +187,7 @@ TEST_F(PublicCases, Rancher42472WithoutItsSourceNoClusterIsFounded) {
     Cluster cluster(one());
     cluster.put("a", "value");
     fs::create_directory(store);
-    ASSERT_EQ(cluster.command({"snapshot", "create", store}).status, 0);
+    ASSERT_EQ(cluster.command({"backup", "create", store}).status, 0);
     cluster.stop_all();
     fs::rename(cluster.volume(0), dir / "lost");
     for (const std::vector<std::string>& source : std::vector<std::vector<std::string>>{
@@ -244,12 +244,12 @@ TEST_F(PublicCases, Microk8s4259ASnapshotThatShrankIsReported) {
     for (int i = 0; i < 40; ++i)
         cluster.put(std::to_string(i), "value");
     fs::create_directory(store);
-    const Ran first = cluster.command({"snapshot", "create", store});
+    const Ran first = cluster.command({"backup", "create", store});
     ASSERT_EQ(first.status, 0) << first.err;
     EXPECT_EQ(first.err, "");
     for (int i = 1; i < 40; ++i)
         cluster.serving_client()->erase(std::to_string(i), seconds(30));
-    const Ran second = cluster.command({"snapshot", "create", store});
+    const Ran second = cluster.command({"backup", "create", store});
     ASSERT_EQ(second.status, 0) << second.err;
     EXPECT_NE(second.err.find("holds 1 key; the previous snapshot held 40"), std::string::npos)
         << second.err;

@@ -33,7 +33,7 @@ class Restore : public Lifecycle {
         for (const char* pod : {"a", "b", "c"})
             put(std::string("/registry/pods/") + pod, "then");
         fs::create_directory(store);
-        ASSERT_EQ(cluster().command({"snapshot", "create", store}).status, 0);
+        ASSERT_EQ(cluster().command({"backup", "create", store}).status, 0);
         change_objects();
     }
     // While the file `held` exists, etcd's tool waits, and so the restore stays open.
@@ -100,7 +100,7 @@ TEST_F(Restore, DoesWhatItsPlanSays) {
     const nlohmann::json pods = {{"back", 1}, {"lost", 0}, {"older", 1}};
     const nlohmann::json widgets = {{"back", 0}, {"lost", 1}, {"older", 0}};
     EXPECT_EQ(shown["changes"], (nlohmann::json{{"pods", pods}, {"widgets.example.com", widgets}}));
-    const Ran listed = run({quorate_binary(), "snapshot", "list", store, "--output", "json"});
+    const Ran listed = run({quorate_binary(), "backup", "list", store, "--output", "json"});
     EXPECT_EQ(shown["at_us"], nlohmann::json::parse(listed.out)[0]["taken_at_us"]);
     EXPECT_GT(shown["takes"]["away_us"], 0);
     EXPECT_GT(shown["takes"]["whole_us"], shown["takes"]["away_us"]);

@@ -33,7 +33,7 @@ struct RightBackup : testing::Test {
 
     // Returns its manifest.
     nlohmann::json snapshot(const Cluster& of, Words more = {}) const {
-        more.insert(more.begin(), {"snapshot", "create", store, "--output", "json"});
+        more.insert(more.begin(), {"backup", "create", store, "--output", "json"});
         const Ran made = of.command(more);
         EXPECT_EQ(made.status, 0) << made.err;
         return nlohmann::json::parse(made.out, nullptr, false);
@@ -43,7 +43,7 @@ struct RightBackup : testing::Test {
             .write(reinterpret_cast<const char*>(&by_seconds), sizeof by_seconds);
         const Ran made = run({"env", "LD_PRELOAD=" QUORATE_SHIFTED_CLOCK,
                               "QUORATE_SHIFTED_BY=" + (dir / "shift").string(), quorate_binary(),
-                              "snapshot", "create", store, "--dir", cluster.layout().home()});
+                              "backup", "create", store, "--dir", cluster.layout().home()});
         ASSERT_EQ(made.status, 0) << made.err;
     }
     Ran plan(Words more = {}) const {
@@ -141,7 +141,7 @@ TEST_F(RightBackup, OutlivesADeletionOfMostKeysAndEachOtherDeletionIsPrinted) {
         cluster.erase("key" + std::to_string(i));
     snapshot(cluster, {"--keep", "last=1"});
     const std::string between = snapshot(cluster, {"--keep", "last=1"})["name"];
-    const Ran last = cluster.command({"snapshot", "create", store, "--keep", "last=1"});
+    const Ran last = cluster.command({"backup", "create", store, "--keep", "last=1"});
     EXPECT_TRUE(has(last.err, "deleted snapshot " + between)) << last.err;
     EXPECT_EQ(planned({"--snapshot", full})["keys"], 6);
 }
@@ -308,7 +308,7 @@ TEST_F(RightBackup, NeverBecomesPlainByOmission) {
     key.pop_back();
     snapshot(cluster, {"--encrypt-to", key});
     cluster.put("later", "value");
-    EXPECT_EQ(cluster.command({"snapshot", "create", store}).status, 2);
+    EXPECT_EQ(cluster.command({"backup", "create", store}).status, 2);
     snapshot(cluster, {"--encrypt-to", "none"});
     const Ran stopped = plan({"--identity", identity});
     EXPECT_TRUE(has(stopped.err, "is not encrypted")) << stopped.err;
@@ -353,7 +353,7 @@ TEST_F(LongRightBackup, NamesTheTimelineThatARebuildLeft) {
     three.await("the next epoch", [&] { return three.record().epoch == Epoch{2}; });
     three.await_steady(3);
     three.stop_all();
-    const Ran made = run({quorate_binary(), "snapshot", "create", store, "--data", three.volume(2),
+    const Ran made = run({quorate_binary(), "backup", "create", store, "--data", three.volume(2),
                           "--etcd", three.etcd(), "--output", "json"});
     ASSERT_EQ(made.status, 0) << made.err;
     const nlohmann::json parent = nlohmann::json::parse(made.out)["parents"][0];

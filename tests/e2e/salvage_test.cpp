@@ -246,7 +246,7 @@ TEST_F(LongSalvage, TheBackupWinsOnlyWhenItGoesFurther) {
     write(5);
     keep_databases();
     write(10);
-    ASSERT_EQ(cluster->command({"snapshot", "create", store}).status, 0);
+    ASSERT_EQ(cluster->command({"backup", "create", store}).status, 0);
     write(60);
     after_power_cut([&](int replica) { turn_back_database(replica); });
     const Json before = plan({"--backup", store});
@@ -269,7 +269,7 @@ TEST_F(LongSalvage, TheClustersOwnBackupIsRankedWithoutAnOption) {
     ASSERT_EQ(cluster->command({"backup", "enable", store}).status, 0);
     const Revision last = write(10);
     cluster->await("the backup of the last write", [&] {
-        return run({quorate_binary(), "snapshot", "get", store, "--revision",
+        return run({quorate_binary(), "backup", "get", store, "--revision",
                     std::to_string(last.value), "--to", dir / "got.db"})
                    .status == 0;
     });

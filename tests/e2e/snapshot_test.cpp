@@ -27,12 +27,12 @@ class Snapshots : public Lifecycle, public testing::WithParamInterface<const cha
     }
 
     nlohmann::json create() {
-        const Ran ran = cluster().command({"snapshot", "create", store, "--output", "json"});
+        const Ran ran = cluster().command({"backup", "create", store, "--output", "json"});
         EXPECT_EQ(ran.status, 0) << ran.err;
         return nlohmann::json::parse(ran.out, nullptr, false);
     }
     Ran snapshot(std::vector<std::string> words) const {
-        words.insert(words.begin(), {quorate_binary(), "snapshot"});
+        words.insert(words.begin(), {quorate_binary(), "backup"});
         return run(words);
     }
     Ran up_from(const fs::path& place, const std::string& name = {}) {
@@ -309,7 +309,7 @@ TEST_P(SnapshotsOfOneRelease, AreEncryptedToPublicKeys) {
     std::string key = run({"age-keygen", "-y", identity}).out;
     key.pop_back();
     const Ran made =
-        cluster().command({"snapshot", "create", store, "--encrypt-to", key, "--output", "json"});
+        cluster().command({"backup", "create", store, "--encrypt-to", key, "--output", "json"});
     ASSERT_EQ(made.status, 0) << made.err;
     const std::string name = nlohmann::json::parse(made.out)["name"];
     const std::string object = store / (name + ".db.zst.age");
@@ -366,7 +366,7 @@ TEST_P(SnapshotsOfOneRelease, AreKeptOnAVolumeOfAPod) {
     const std::string place = "container://" + (dir / "backups").string();
     const Ran outside = snapshot({"list", place});
     EXPECT_EQ(outside.status, 2);
-    EXPECT_NE(outside.err.find("kubectl quorate snapshot"), std::string::npos) << outside.err;
+    EXPECT_NE(outside.err.find("kubectl quorate backup"), std::string::npos) << outside.err;
 
     std::ofstream(dir / "kubectl") << R"(#!/bin/sh
 case "$*" in
@@ -389,7 +389,7 @@ esac
              "PATH=" + cluster().etcd().parent_path().string() + ":/usr/bin:/bin",
              "MEMBER=--endpoint https://127.0.0.1:" + std::to_string(cluster().ports().client) +
                  " --cert-dir " + cluster().layout().pki().string(),
-             dir / "kubectl-quorate", "snapshot"});
+             dir / "kubectl-quorate", "backup"});
         return run(words);
     };
     const Ran made = in_pod({"create", place, "db", "--output", "json"});

@@ -164,7 +164,7 @@ TEST_F(WholeData, ADatabaseWithoutItsLogNeedsConsent) {
         expect_stop(cluster.command({"restore", "plan", source}), "log");
     expect_stop(cluster.command({"migrate", "plan", data}), "log",
                 data.string() + ": its log is missing");
-    Words create{quorate_binary(), "snapshot", "create", dir / "store", "--data", data};
+    Words create{quorate_binary(), "backup", "create", dir / "store", "--data", data};
     expect_stop(run(create), "log", "--wal-dir");
     create.insert(create.end(), {"--accept-loss", "log"});
     EXPECT_EQ(run(create).status, 0);
@@ -180,7 +180,7 @@ TEST_F(WholeData, V2KeysAreCountedAndNeedConsent) {
         "mkdir store; old put a b; API=2; for k in $(seq 20); do old set /dir/$k x; done; "
         "old set /gone/a x; old rm --recursive /gone");
     expect_stop(cluster.command({"migrate", "plan", url}), "v2-keys", "has 20 keys");
-    expect_stop(run({quorate_binary(), "snapshot", "create", dir / "store", "--endpoint", url}),
+    expect_stop(run({quorate_binary(), "backup", "create", dir / "store", "--endpoint", url}),
                 "v2-keys");
     expect_stop(run({quorate_binary(), "backup", "follow", dir / "store", "--endpoint", url}),
                 "v2-keys");
@@ -188,7 +188,7 @@ TEST_F(WholeData, V2KeysAreCountedAndNeedConsent) {
     shell("tar czf data.tgz data");
     expect_stop(cluster.command({"migrate", "plan", data}), "v2-keys", "has 20 keys");
     expect_stop(cluster.command({"restore", "plan", dir / "data.tgz"}), "v2-keys", "has 20 keys");
-    expect_stop(run({quorate_binary(), "snapshot", "create", dir / "store", "--data", data}),
+    expect_stop(run({quorate_binary(), "backup", "create", dir / "store", "--data", data}),
                 "v2-keys");
 
     const Ran planned =

@@ -39,7 +39,7 @@ func (r *Round) checkBackup(log *Log, random *rand.Rand) bool {
 	file := filepath.Join(r.dir, "export.db")
 	export := func(revision int64) (string, int) {
 		_ = os.Remove(file)
-		return r.cluster.run(commandTime, "snapshot", "get", r.cluster.store,
+		return r.cluster.run(commandTime, "backup", "get", r.cluster.store,
 			"--revision", fmt.Sprint(revision), "--to", file)
 	}
 	// The backup is a few seconds behind the cluster.

@@ -83,7 +83,7 @@ func (c *Cluster) commandDir() string {
 func (c *Cluster) run(limit time.Duration, arguments ...string) (string, int) {
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
-	if needsCluster := arguments[0] != "snapshot" || arguments[1] == "create"; needsCluster {
+	if needsCluster := arguments[0] != "backup" || arguments[1] != "get"; needsCluster {
 		arguments = slices.Concat(arguments, []string{"--dir", c.commandDir()})
 	}
 	command := exec.CommandContext(ctx, c.program, arguments...)

@@ -102,7 +102,7 @@ func (r *Round) start() bool {
 	r.client = r.cluster.connect(r.cluster.url(0), r.cluster.url(1), r.cluster.url(2))
 	// A fault in the first step could delay the first snapshot until much has been written.
 	hasBackup := eventually(commandTime, func() bool {
-		_, code := r.cluster.run(commandTime, "snapshot", "get", r.cluster.store,
+		_, code := r.cluster.run(commandTime, "backup", "get", r.cluster.store,
 			"--to", filepath.Join(r.dir, "export.db"))
 		return code == 0
 	})

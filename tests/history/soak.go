@@ -202,7 +202,7 @@ func (r *Round) checkSoakBackup(keys map[string]KeyValue, revision int64) {
 	// The backup is a few seconds behind the cluster.
 	isExported := eventually(time.Minute, func() bool {
 		_ = os.Remove(file)
-		output, code := r.cluster.run(commandTime, "snapshot", "get", r.cluster.store,
+		output, code := r.cluster.run(commandTime, "backup", "get", r.cluster.store,
 			"--revision", fmt.Sprint(revision), "--to", file)
 		wrong = output
 		return code == 0

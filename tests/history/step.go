@@ -121,7 +121,7 @@ func (r *Round) commandsOf(action string, random *rand.Rand) []Command {
 		return []Command{{"certificates", "rotate", "--ca"},
 			{"certificates", "rotate", "--ca", "--finish"}}
 	case "snapshot":
-		return []Command{{"snapshot", "create", r.cluster.secondStore}}
+		return []Command{{"backup", "create", r.cluster.secondStore}}
 	case "restore":
 		return []Command{{"restore", "apply", "--approve", r.restorePlanID}}
 	}

@@ -104,7 +104,7 @@ TEST_F(Backup, OnAClaimOfItsOwnIsSeenAndReadByThePlugin) {
     etcdctl({"put", "undone", "value"});
     etcdctl({"del", "undone"});
     await_backup();
-    const Ran listed = plugin({"snapshot", "list", "file:///backup", "--output", "json"});
+    const Ran listed = plugin({"backup", "list", "file:///backup", "--output", "json"});
     ASSERT_EQ(listed.status, 0) << listed.err;
     EXPECT_EQ(Json::parse(listed.out).size(), 1U);
     const Ran plan = plugin(

@@ -46,7 +46,7 @@ TEST_F(LongKilledOperations, ARestoreEndsByItself) {
     install({}).await_steady(3);
     const TempDir store;
     put("then");
-    must_plugin({"snapshot", "create", store.path()});
+    must_plugin({"backup", "create", store.path()});
     for (RandomKills kills(cluster()); kills.needs_round();) {
         put("now");
         const Epoch epoch = cluster().record().epoch;

@@ -402,7 +402,7 @@ TEST_F(Kubectl, AClusterGoesBackToASnapshotAlsoWithoutItsClaims) {
     etcdctl(0, {"put", "/registry/pods/ns/a", "then"});
     const std::string store = directory / "store";
     fs::create_directory(store);
-    must_quorate({"snapshot", "create", store, "q"});
+    must_quorate({"backup", "create", store, "q"});
     etcdctl(0, {"put", "/registry/pods/ns/a", "now"});
     etcdctl(0, {"put", "/registry/secrets/ns/b", "now"});
 
@@ -442,7 +442,7 @@ TEST_F(Kubectl, ARestoreEndsWithoutItsCommandWhileTheReplicaCountIsSetBack) {
     etcdctl(0, {"put", "a", "then"});
     const std::string store = directory / "store";
     fs::create_directory(store);
-    must_quorate({"snapshot", "create", store, "q"});
+    must_quorate({"backup", "create", store, "q"});
     etcdctl(0, {"put", "a", "now"});
     const std::string token =
         word_after(must_quorate({"restore", "plan", store, "q"}), "--approve");

@@ -257,8 +257,8 @@ class Program {
         if (!meant.empty() && !listed.path.empty()) meant = listed.path + " " + meant;
         const std::string typed = listed.path.empty() ? word : listed.path + " " + word;
         if (guide_.synonyms.contains(typed)) meant = guide_.synonyms.at(typed);
-        if (listed.path.empty() && guide_.done_elsewhere.contains(word))
-            return "unknown command \"" + word + "\"; " + guide_.done_elsewhere.at(word);
+        if (guide_.done_elsewhere.contains(typed))
+            return "unknown command \"" + typed + "\"; " + guide_.done_elsewhere.at(typed);
         return "unknown command \"" + typed + "\"" +
                (meant.empty() ? "" : "; you may mean " + command(meant));
     }

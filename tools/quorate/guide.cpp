@@ -5,7 +5,7 @@
 namespace quorate::cli {
 namespace {
 
-const std::vector<std::string> awaited_states{"steady", "healthy", "quorum-lost", "parked"};
+const std::vector<std::string> awaited_states{"healthy", "steady", "quorum-lost", "parked"};
 const std::vector<std::string> releases{"3.5", "3.6", "3.7"};
 
 std::vector<std::string> settings() {
@@ -32,7 +32,7 @@ Guide guide_to_quorate() {
             {"Connect programs",         {"client", "auth", "certificates"}},
             {"See what is going on",     {"status", "wait", "explain", "report", "log", "check", "usage"}},
             {"Change a running cluster", {"scale", "set", "upgrade", "abort"}},
-            {"Back up and get back",     {"backup", "snapshot", "restore", "recover", "set-aside"}},
+            {"Back up and get back",     {"backup", "restore", "recover", "set-aside"}},
             {"Study an incident",        {"journal", "replay"}},
             {"This program",             {"help", "completion", "version"}}},
         .internal_paths = {"adopt run", "backup run", "backup serve", "migrate run",
@@ -65,8 +65,8 @@ Guide guide_to_quorate() {
             {"upgrade", "upgrade --etcd 3.7 --plan"},
             {"backup enable", "backup enable file:///var/backups/etcd"},
             {"backup enable", "backup enable s3://backups/prod --keep daily=7,weekly=5"},
-            {"snapshot list", "snapshot list"},
-            {"snapshot get", "snapshot get --at 10m --to etcd.db"},
+            {"backup list", "backup list"},
+            {"backup get", "backup get --at 10m --to etcd.db"},
             {"restore plan", "restore plan --at 10m"},
             {"restore plan", "restore plan --key /shop/prices"},
             {"restore plan", "restore plan etcd.db"},
@@ -79,9 +79,8 @@ Guide guide_to_quorate() {
             {"info", "status"}, {"ps", "status"}, {"member", "status"}, {"members", "status"},
             {"doctor", "check"}, {"cancel", "abort"}, {"update", "upgrade"}, {"import", "migrate"},
             {"settings", "set"}, {"config", "set"}, {"user", "client"}, {"watch", "status --watch"},
-            {"backup status", "status"}, {"backup list", "snapshot list"},
-            {"backup create", "snapshot create"}, {"backup restore", "restore plan"},
-            {"snapshot save", "snapshot create"}, {"snapshot restore", "restore plan"},
+            {"snapshot", "backup"}, {"backup status", "status"}, {"backup save", "backup create"},
+            {"backup restore", "restore plan"},
             {"server status", "status"}, {"relay", "answer"}},
         .usual_values = {
             {"wait --for", awaited_states}, {"set SETTINGS", settings()}, {"up --set", settings()},
@@ -101,7 +100,7 @@ Guide guide_to_plugin() {
             {"Bring your data",          {"adopt"}},
             {"Connect programs",         {"client", "auth", "certificates"}},
             {"Change a running cluster", {"pause", "resume", "resize", "policy", "upgrade", "abort"}},
-            {"Back up and get back",     {"snapshot", "restore", "recover", "set-aside"}},
+            {"Back up and get back",     {"backup", "restore", "recover", "set-aside"}},
             {"Study an incident",        {"journal", "replay"}},
             {"This program",             {"help", "version"}}},
         .examples = {
@@ -118,11 +117,12 @@ Guide guide_to_plugin() {
         .synonyms = {
             {"start", "resume"}, {"stop", "pause"}, {"logs", "log"}, {"health", "status"},
             {"get", "status"}, {"describe", "status"}, {"doctor", "check"},
-            {"cancel", "abort"}},
+            {"cancel", "abort"}, {"snapshot", "backup"}, {"backup restore", "restore plan"}},
         .done_elsewhere = {
             {"scale", "set the Helm value controlPlane.statefulSet.highAvailability.replicas"},
             {"set", "set the Helm values under quorate.settings"},
-            {"backup", "set the Helm values under quorate.backup, or run kubectl quorate snapshot"},
+            {"backup enable", "set the Helm values under quorate.backup"},
+            {"backup disable", "set the Helm values under quorate.backup"},
             {"migrate", "restore a snapshot of the old etcd, or let the chart move kine's data; see docs/kubernetes/migrate.md"},
             {"completion", "kubectl's own completion covers this plugin, with kubectl_complete-quorate in PATH; see docs/reference/commands.md"},
             {"up", "run helm install"}, {"install", "run helm install"},

@@ -202,7 +202,7 @@ std::string steps_to_new_directory(const machine::Layout& layout) {
         volume = one;
     }
     const std::string store = as_word(layout.home().string() + "-snapshot");
-    return "mkdir " + store + " && quorate snapshot create " + store + " --data " +
+    return "mkdir " + store + " && quorate backup create " + store + " --data " +
            as_word(volume) + " && quorate up --dir " + as_word(layout.home().string() + "-new") +
            " --from " + store;
 }

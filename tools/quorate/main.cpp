@@ -38,8 +38,7 @@ void add_verbs(const quorate::cli::Verb& program) {
     add_replay(program);
     add_recover(program, directory_locator);
     add_set_aside(program, directory_locator);
-    add_backup(program);
-    add_snapshot_also_of_any_etcd(program, directory_locator);
+    add_snapshot_verbs(add_backup(program), directory_locator);
     const Verb restore = add_restore_with_kept_plan(program, directory_locator);
     add_restore_receive(restore);
     add_restore_prepare(restore);

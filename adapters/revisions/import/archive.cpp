@@ -558,7 +558,7 @@ Result<void> unpack_snapshot(const fs::path& backup, const fs::path& to,
     std::error_code ignored;
     fs::remove(to, ignored);
     return refused(
-        "is the database of a member, and no snapshot; see quorate snapshot create --data", backup);
+        "is the database of a member, and no snapshot; see quorate backup create --data", backup);
 }
 
 }  // namespace quorate::revisions

@@ -79,7 +79,7 @@ class Help(WithPrograms):
     def test_an_empty_value_is_neither_zero_nor_the_default(self):
         for words in (["scale", ""], ["upgrade", "--etcd", "3.7", "--replica", ""], ["status", "--dir=", "-v"],
                       ["restore", "plan", "--snapshot", ""], ["restore", "plan", "--revision", ""],
-                      ["restore", "plan", "--signed-by", ""], ["snapshot", "list", ""],
+                      ["restore", "plan", "--signed-by", ""], ["backup", "list", ""],
                       ["client", "add", "shop", "--prefix", ""]):
             done = self.attempt("quorate", *words)
             self.assertEqual(done.returncode, 2, words)

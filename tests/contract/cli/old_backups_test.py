@@ -29,7 +29,7 @@ class OldBackups(unittest.TestCase):
             for revision, keys in ((3, 2), (4, 3), (5, 2)):
                 with self.subTest(release=store.name, revision=revision), tempfile.TemporaryDirectory() as folder:
                     file = f"{folder}/snapshot.db"
-                    quorate("snapshot", "get", f"file://{store}", "--revision", str(revision), "--to", file)
+                    quorate("backup", "get", f"file://{store}", "--revision", str(revision), "--to", file)
                     usage = json.loads(quorate("usage", "--snapshot-file", file, "--output", "json"))
                     self.assertEqual((usage["revision"], usage["total"]["keys"]), (revision, keys))
 

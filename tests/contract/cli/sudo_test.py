@@ -174,8 +174,8 @@ class RunningServer(unittest.TestCase):
     def test_a_key_and_a_snapshot_of_root_serve_for_a_restore(self):
         run("age-keygen", "-o", "key")
         self.etcdctl("put /k kept")
-        run(QUORATE, "snapshot", "create", "file:///srv/store", "--encrypt-to", run("age-keygen", "-y", "key").strip())
-        run(QUORATE, "snapshot", "get", "file:///srv/store", "--identity", "key", "--to", "etcd.db")
+        run(QUORATE, "backup", "create", "file:///srv/store", "--encrypt-to", run("age-keygen", "-y", "key").strip())
+        run(QUORATE, "backup", "get", "file:///srv/store", "--identity", "key", "--to", "etcd.db")
         for source in (("file:///srv/store", "--identity", "key"), ("etcd.db",)):
             self.etcdctl("del /k")
             apply = self.restore(*source)
@@ -188,7 +188,7 @@ class RunningServer(unittest.TestCase):
         certificates = shutil.copytree(DIR / "pki", "/srv/certificates", copy_function=shutil.copyfile)
         run("chmod", "-R", "a+rX", certificates)
         endpoint = re.search(r"https://[^,'\s]+", (DIR / "client.env").read_text()).group(0)
-        run(QUORATE, "snapshot", "create", "file:///srv/other-store", "--endpoint", endpoint, "--cert-dir", certificates)
+        run(QUORATE, "backup", "create", "file:///srv/other-store", "--endpoint", endpoint, "--cert-dir", certificates)
         self.assertEqual({file.owner() for file in pathlib.Path("/srv/other-store").rglob("*")}, {"quorate"})
 
     def test_status_offers_no_command_that_the_service_has_written(self):

@@ -180,21 +180,21 @@ TEST_F(KubectlQuorate, TheStoreOfTheBackupIsTheDefault) {
     make_statefulset("one");
     must_kubectl({"create", "configmap", "one-config",
                   R"(--from-literal=backup.json={"enabled":true,"store":"file:///in/the/pods"})"});
-    EXPECT_THAT(quorate({"snapshot", "list"}).err, HasSubstr("no running pod that could read"));
+    EXPECT_THAT(quorate({"backup", "list"}).err, HasSubstr("no running pod that could read"));
 }
 
 // The store fails at its endpoint, so it has got that, and a key before.
 TEST_F(KubectlQuorate, WithoutCredentialsOfItsOwnItTakesThoseOfTheBackup) {
     give_the_backup_a_key();
-    EXPECT_THAT(quorate({"snapshot", "list"}).err, HasSubstr("AWS_ENDPOINT_URL"));
-    EXPECT_THAT(quorate({"snapshot", "list", "s3://b/p"}).err, HasSubstr("AWS_ENDPOINT_URL"));
-    EXPECT_THAT(quorate({"snapshot", "list", "s3://other/p"}).err, HasSubstr("needs AWS_ACCESS"));
+    EXPECT_THAT(quorate({"backup", "list"}).err, HasSubstr("AWS_ENDPOINT_URL"));
+    EXPECT_THAT(quorate({"backup", "list", "s3://b/p"}).err, HasSubstr("AWS_ENDPOINT_URL"));
+    EXPECT_THAT(quorate({"backup", "list", "s3://other/p"}).err, HasSubstr("needs AWS_ACCESS"));
 }
 
 TEST_F(KubectlQuorate, AMissingSecretOfTheBackupIsNamed) {
     give_the_backup_a_key();
     must_kubectl({"delete", "secret", "key"});
-    EXPECT_THAT(quorate({"snapshot", "list"}).err, HasSubstr("key of the backup cannot be used"));
+    EXPECT_THAT(quorate({"backup", "list"}).err, HasSubstr("key of the backup cannot be used"));
 }
 
 TEST_F(KubectlQuorate, TheKeyOfTheBackupDoesNotReachKubectl) {
@@ -211,7 +211,7 @@ TEST_F(KubectlQuorate, TheKeyOfTheBackupDoesNotReachKubectl) {
 TEST_F(KubectlQuorate, DamagedSettingsOfTheBackupDoNotMeanThatThereIsNone) {
     make_statefulset("one");
     must_kubectl({"create", "configmap", "one-config", "--from-literal=backup.json={"});
-    EXPECT_THAT(quorate({"snapshot", "list"}).err,
+    EXPECT_THAT(quorate({"backup", "list"}).err,
                 HasSubstr("backup.json of configmap one-config: is damaged"));
 }
 

@@ -27,12 +27,12 @@ struct BackupProgram : ScriptedS3 {
     }
     // What a restore of the store serves, or the error.
     static std::string restored(const std::string& store) {
-        const test::Ran ran = test::run({test::quorate_binary(), "snapshot", "verify", store});
+        const test::Ran ran = test::run({test::quorate_binary(), "backup", "verify", store});
         return ran.out + ran.err;
     }
     test::Ran create_snapshot(const std::string& store) const {
         return test::run(
-            {test::quorate_binary(), "snapshot", "create", store, "--endpoint", endpoint});
+            {test::quorate_binary(), "backup", "create", store, "--endpoint", endpoint});
     }
     bool has_object(const char* suffix) const {
         const std::vector<HttpRequest> all = server.requests();

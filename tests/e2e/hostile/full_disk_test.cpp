@@ -77,7 +77,7 @@ struct FullDisk : Lifecycle {
 
 TEST_F(FullDisk, OfAStoreHoldsNoHalfSnapshot) {
     begin("400m");
-    const auto create = [&] { return cluster().command({"snapshot", "create", store}); };
+    const auto create = [&] { return cluster().command({"backup", "create", store}); };
     ASSERT_EQ(create().status, 0);
     const auto before = stored();
     ASSERT_EQ(before.size(), 2U);
@@ -127,7 +127,7 @@ TEST_F(FullDisk, OfAStoreDelaysAContinuousBackup) {
     const fs::path db = dir / "x.db";
     cluster().await("all changes in the store", [&] {
         fs::remove(db);
-        const Ran got = run({quorate_binary(), "snapshot", "get", store, "--to", db});
+        const Ran got = run({quorate_binary(), "backup", "get", store, "--to", db});
         return got.out.find("up to revision " + std::to_string(now.value)) != std::string::npos;
     });
 }
@@ -143,20 +143,20 @@ TEST_F(FullDisk, OfTemporaryFilesIsNamed) {
         return run(words);
     };
     expect_full(
-        with_small({"snapshot", "create", store, "--endpoint", url, "--cert-dir", keys.string()}),
+        with_small({"backup", "create", store, "--endpoint", url, "--cert-dir", keys.string()}),
         dir / "small");
     EXPECT_TRUE(stored().empty());
-    ASSERT_EQ(cluster().command({"snapshot", "create", store}).status, 0);
-    expect_full(with_small({"snapshot", "verify", store, "--etcd", cluster().etcd()}),
+    ASSERT_EQ(cluster().command({"backup", "create", store}).status, 0);
+    expect_full(with_small({"backup", "verify", store, "--etcd", cluster().etcd()}),
                 dir / "small");
-    expect_full(with_small({"snapshot", "get", store, "--to", dir / "small" / "x.db"}),
+    expect_full(with_small({"backup", "get", store, "--to", dir / "small" / "x.db"}),
                 dir / "small");
 }
 
 // The failure strikes at another step each time.
 TEST_F(FullDisk, OfAVolumeKeepsTodaysDataInARestore) {
     begin("600m");
-    const auto made = cluster().command({"snapshot", "create", store, "--output", "json"});
+    const auto made = cluster().command({"backup", "create", store, "--output", "json"});
     ASSERT_EQ(made.status, 0) << made.err;
     const std::uint64_t size = nlohmann::json::parse(made.out)["db_bytes"];
     put("word", "now");
@@ -198,7 +198,7 @@ TEST_F(FullDisk, OfAVolumeKeepsTodaysDataInARestore) {
 
 TEST_F(FullDisk, BeginsNoClusterFromASnapshot) {
     begin("500m");
-    ASSERT_EQ(cluster().command({"snapshot", "create", store}).status, 0);
+    ASSERT_EQ(cluster().command({"backup", "create", store}).status, 0);
     cluster().stop_all();
     fs::remove_all(cluster().volume(0));
     const fs::path disk = cluster().layout().home();

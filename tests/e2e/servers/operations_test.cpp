@@ -155,7 +155,7 @@ TEST_F(LongOperatedServers, RestoreASnapshotAndFoundAnotherClusterWithIt) {
     const std::string store = "file://" + (dir() / "store").string();
     fs::create_directory(dir() / "store");
     writer().stop();
-    at('a').must({"snapshot", "create", store});
+    at('a').must({"backup", "create", store});
     ASSERT_EQ(etcdctl(at('a'), "del --prefix /written/").status, 0);
     const auto plan =
         nlohmann::json::parse(at('b').must({"restore", "plan", store, "--output", "json"}));

@@ -146,7 +146,7 @@ Result<bool> run_at_store(const CommonArguments& arguments, Words words) {
     }
     const bool gets = words.front() == "get";
     const std::string to = gets ? std::exchange(words.back(), "-") : "";
-    words.insert(words.begin(), {"quorate", "snapshot"});
+    words.insert(words.begin(), {"quorate", "backup"});
     if (!gets) return from_cluster(cluster.become(*pod, words));
     QUORATE_TRY(download(cluster, *pod, words, to));
     return true;

@@ -68,7 +68,7 @@ agent::Prompt PodRemote::prompt() const {
 }
 
 std::string PodRemote::command_to_check_store(const std::string&) const {
-    std::string command = "kubectl quorate snapshot check";
+    std::string command = "kubectl quorate backup check";
     if (const agent::Prompt own = prompt(); !own.statefulset.empty())
         for (const std::string& word : own.flags)
             command += " " + word;

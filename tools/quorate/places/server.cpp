@@ -227,7 +227,7 @@ Result<void> ServerRemote::change_shared_files(const machine::FileChange& change
 }
 
 std::string ServerRemote::command_to_check_store(const std::string& store) const {
-    return "quorate snapshot check " + as_word(store) + in_dir(layout());
+    return "quorate backup check " + as_word(store) + in_dir(layout());
 }
 
 agent::Prompt ServerRemote::prompt() const {

@@ -35,7 +35,7 @@ void add_verbs(const Verb& program) {
     add_policy(program);
     add_resize(program);
     add_pause(program);
-    add_snapshot(program, kubectl_locator);
+    add_backup_of_pods(program, kubectl_locator);
     add_restore(program, kubectl_locator);
     add_certificates(program, kubectl_locator);
     add_client(program, kubectl_locator);

@@ -44,7 +44,7 @@ class Locator {
     // store. Fails if neither names a store.
     virtual Result<agent::BackupSettings> backup_in(const std::string& store) const = 0;
     Result<std::string> own_store() const { return QUORATE_TRY(backup_in("")).store; }
-    // Runs `quorate snapshot WORDS` where the store is. False: nothing was run, and this
+    // Runs `quorate backup WORDS` where the store is. False: nothing was run, and this
     // process can use the store now. `words`: the verb, the store, and what follows.
     virtual Result<bool> run_at_store(std::vector<std::string> words) const = 0;
 };

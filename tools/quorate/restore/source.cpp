@@ -23,7 +23,7 @@ void add_choice_options(const Verb& verb, Source& source, const std::string& nee
          {verb.add_option("--cluster", source.cluster,
                           "whose backup, by name or id, if the store has several clusters"),
           verb.add_option("--timeline", source.timeline,
-                          "use this timeline instead of the newest; see quorate snapshot list"),
+                          "use this timeline instead of the newest; see quorate backup list"),
           verb.add_option("--signed-by", source.signers,
                           "accept only what this public key signed, or a file with it; repeatable")
               .one_value_each_time(),

@@ -154,11 +154,11 @@ Result<void> change_backup(const BackupArguments& arguments, const machine::Back
 
 }  // namespace
 
-void add_backup(const Verb& program) {
+Verb add_backup(const Verb& program) {
     auto arguments = std::make_shared<BackupArguments>();
     machine::BackupChange& change = arguments->change;
     const Verb verb =
-        program.add_verb("backup", "turns the cluster's backup on or off while the cluster runs");
+        program.add_verb("backup", "turns the continuous backup on or off, and manages snapshots");
     const Verb enable = verb.add_verb(
         "enable", "turns the backup on, or changes it; what is not given stays as it was");
     enable.add_option("store", change.store,
@@ -193,6 +193,7 @@ void add_backup(const Verb& program) {
     disable.runs([arguments] { return change_backup(*arguments, {.enabled = false}); });
     add_backup_follow(verb);
     add_backup_pod_verbs(verb);
+    return verb;
 }
 
 }  // namespace quorate::cli

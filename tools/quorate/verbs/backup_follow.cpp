@@ -140,7 +140,7 @@ Result<void> follow(const BackupFollowArguments& arguments) {
     backup::RunReporter report(
         {[](const std::string& line) { std::cout << line << std::endl; }, warn, arguments.report,
          has_cluster ? target->command_to_check_store(arguments.store)
-                     : "quorate snapshot check " + as_word(arguments.store),
+                     : "quorate backup check " + as_word(arguments.store),
          encrypts},
         metrics);
     const auto refuse = [&](const std::string& cause) {

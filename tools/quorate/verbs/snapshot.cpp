@@ -1,4 +1,4 @@
-// quorate snapshot: copies of the whole store, and everything that is done with them but a restore.
+// The verbs below `backup` that work on the snapshots in a store.
 #include "tools/quorate/verbs/snapshot.hpp"
 
 #include <algorithm>
@@ -226,7 +226,7 @@ Result<void> erase(const SnapshotArguments& arguments) {
         if (std::none_of(objects.begin(), objects.end(), [&](const store::Object& object) {
                 return object.name == backup::manifest_object(name);
             }))
-            return bad_input(name + ": no such snapshot; see quorate snapshot list");
+            return bad_input(name + ": no such snapshot; see quorate backup list");
     for (const std::string& name : arguments.names) {
         QUORATE_TRY(backup::delete_snapshot(*store, objects, name));
         std::cout << "deleted snapshot " << name << " and the changes after it" << std::endl;
@@ -349,20 +349,17 @@ void add_store_verbs(const Verb& verb, const std::shared_ptr<Locator>& locator) 
     runs(checked, check, [](const auto& a) { return Words{"check", a.store}; });
 }
 
-constexpr const char* snapshot_help = "takes and manages snapshots of etcd";
-
 }  // namespace
 
-void add_snapshot(const Verb& program, NewLocator new_locator) {
-    const Verb verb = program.add_verb("snapshot", snapshot_help);
+void add_backup_of_pods(const Verb& program, NewLocator new_locator) {
+    const Verb verb = program.add_verb("backup", "takes and manages snapshots of etcd");
     add_create(verb, new_locator);
     add_store_verbs(verb, new_locator());
 }
 
-void add_snapshot_also_of_any_etcd(const Verb& program, NewLocator new_locator) {
-    const Verb verb = program.add_verb("snapshot", snapshot_help);
-    add_create_also_of_any_etcd(verb, new_locator);
-    add_store_verbs(verb, new_locator());
+void add_snapshot_verbs(const Verb& backup, NewLocator new_locator) {
+    add_create_also_of_any_etcd(backup, new_locator);
+    add_store_verbs(backup, new_locator());
 }
 
 }  // namespace quorate::cli

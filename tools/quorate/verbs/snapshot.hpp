@@ -1,4 +1,4 @@
-// The verbs below `snapshot` that have files of their own.
+// The verbs below `backup` that take a snapshot.
 #pragma once
 
 #include "tools/quorate/verbs/verbs.hpp"
@@ -9,7 +9,7 @@ inline constexpr const char* store_help =
     "file:///path, s3://bucket/prefix, oci://registry/repository, rclone:REMOTE:path, or "
     "container:///path in a pod";
 
-void add_create(const Verb& snapshot, NewLocator new_locator);
-void add_create_also_of_any_etcd(const Verb& snapshot, NewLocator new_locator);
+void add_create(const Verb& backup, NewLocator new_locator);
+void add_create_also_of_any_etcd(const Verb& backup, NewLocator new_locator);
 
 }  // namespace quorate::cli

@@ -1,4 +1,4 @@
-// quorate snapshot create: takes a snapshot from a member of the cluster, or from any etcd.
+// quorate backup create: takes a snapshot from a member of the cluster, or from any etcd.
 #include <iomanip>
 #include <iostream>
 
@@ -123,18 +123,18 @@ Result<void> create_from_any_etcd(const CreateArguments& arguments) {
 
 }  // namespace
 
-void add_create(const Verb& snapshot, NewLocator new_locator) {
+void add_create(const Verb& backup, NewLocator new_locator) {
     auto arguments = std::make_shared<CreateArguments>(new_locator);
-    const Verb verb = snapshot.add_verb("create", "takes a snapshot from a ready pod");
+    const Verb verb = backup.add_verb("create", "takes a snapshot from a ready pod");
     verb.add_option("store", arguments->store, store_help);
     arguments->locator->add_options(verb);
     add_new_snapshot(verb, *arguments);
     verb.runs([arguments] { return create_from_cluster(*arguments); });
 }
 
-void add_create_also_of_any_etcd(const Verb& snapshot, NewLocator new_locator) {
+void add_create_also_of_any_etcd(const Verb& backup, NewLocator new_locator) {
     auto arguments = std::make_shared<CreateArguments>(new_locator);
-    const Verb verb = snapshot.add_verb("create", "takes a snapshot from a serving member");
+    const Verb verb = backup.add_verb("create", "takes a snapshot from a serving member");
     verb.add_option("store", arguments->store, store_help);
     arguments->locator->add_options(verb);
     verb.add_option("--endpoint", arguments->endpoint,

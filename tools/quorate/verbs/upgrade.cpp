@@ -58,7 +58,7 @@ class Upgrade {
         print_plan(path);
         if (std::ranges::max(running) < Version{3, 5, 0} && wanted().version >= Version{3, 5, 0})
             std::cout << "only a backup leads back to 3.4; to take one: "
-                      << target_.command("snapshot create", " STORE") << std::endl;
+                      << target_.command("backup create", " STORE") << std::endl;
         return arguments_.only_plans ? Result<void>() : follow(path);
     }
 

@@ -22,8 +22,8 @@ void add_explain(const Verb& program, NewLocator new_locator);
 void add_explain_also_of_files(const Verb& program, NewLocator new_locator);
 void add_report(const Verb& program, NewLocator new_locator);
 void add_report_also_of_files(const Verb& program);
-void add_snapshot(const Verb& program, NewLocator new_locator);
-void add_snapshot_also_of_any_etcd(const Verb& program, NewLocator new_locator);
+void add_backup_of_pods(const Verb& program, NewLocator new_locator);  // Helm turns it on and off
+void add_snapshot_verbs(const Verb& backup, NewLocator new_locator);
 // `apply` repeats the options of `plan`; with a kept plan it needs only the token.
 void add_restore(const Verb& program, NewLocator new_locator);
 Verb add_restore_with_kept_plan(const Verb& program, NewLocator new_locator);
@@ -49,7 +49,7 @@ void add_down(const Verb& program);
 void add_scale(const Verb& program);
 void add_backup_follow(const Verb& backup);
 void add_backup_pod_verbs(const Verb& backup);  // below `backup`
-void add_backup(const Verb& program);
+Verb add_backup(const Verb& program);
 void add_migrate(const Verb& program);
 void add_migrate_back(const Verb& migrate);
 void add_upgrade(const Verb& program);
