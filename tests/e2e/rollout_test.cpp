@@ -106,7 +106,7 @@ TEST_F(LongRollingRestart, IsFollowedFromAnotherTerminal) {
     cluster().await("the first step",
                     [&] { return says(text_of(scratch / "command.log"), "of 3"); });
     command.stop(SIGTERM);
-    EXPECT_TRUE(says(text_of(scratch / "command.log"), "to follow: quorate wait --for steady"));
+    EXPECT_TRUE(says(text_of(scratch / "command.log"), "to follow: quorate wait"));
     must({"wait", "--for", "steady", "--timeout", "10m"});
     EXPECT_EQ(operation().stage, OperationStage::done);
 }

@@ -7,7 +7,7 @@
 namespace quorate::cli::kubectl {
 
 // Adds problems to `picture` (picture.hpp), each with its way out. While pods remain to be
-// replaced, the phase is "rolling-out" instead of "steady", so `wait --for steady` waits for them.
+// replaced, the phase is "rolling-out" instead of "steady", so `wait` waits for them.
 void add_pod_rollout(const Cluster& cluster, Picture& picture);
 
 }  // namespace quorate::cli::kubectl

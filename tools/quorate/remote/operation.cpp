@@ -61,7 +61,7 @@ Result<void> submit_to_an_agent(Remote& target,
 }
 
 std::string how_to_go_on(const Remote& target, bool can_be_cancelled) {
-    return "the agents go on; to follow: " + target.command("wait", " --for steady") +
+    return "the agents go on; to follow: " + target.command("wait") +
            (can_be_cancelled ? "; to cancel: " + target.command("abort") : "");
 }
 
@@ -196,7 +196,7 @@ const char* state_after_withdrawal(const Operation& operation) {
 tl::unexpected<Failure> refuse_beside(const Remote& target, const Operation& running) {
     return failure_of(FailureCause::refusal, "another operation is under way: " + running.title +
                                                  "; nothing was changed. Follow it with " +
-                                                 target.command("wait", " --for steady") +
+                                                 target.command("wait") +
                                                  ", or cancel it with " + target.command("abort"));
 }
 

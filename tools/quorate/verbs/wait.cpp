@@ -15,7 +15,7 @@ namespace {
 struct WaitArguments : TargetArguments {
     using TargetArguments::TargetArguments;
 
-    std::string state = "steady";
+    std::string state = "healthy";
     std::optional<std::int64_t> replicas;
     Duration patience = "60s";
 };
@@ -34,7 +34,7 @@ Result<void> wait(const WaitArguments& arguments) {
     if (arguments.state != "steady" && arguments.state != "healthy" &&
         arguments.state != "quorum-lost" && arguments.state != "parked")
         return bad_input("--for: \"" + arguments.state +
-                         "\" is not steady, healthy, quorum-lost or parked");
+                         "\" is not healthy, steady, quorum-lost or parked");
     Awaited awaited{arguments.state, std::nullopt};
     if (arguments.replicas) {
         QUORATE_TRY(check_replicas(*arguments.replicas));
@@ -53,7 +53,8 @@ void add_wait(const Verb& program, NewLocator new_locator) {
     auto arguments = std::make_shared<WaitArguments>(new_locator);
     const Verb verb = program.add_verb("wait", "waits until the cluster reaches a given state");
     verb.add_option("--for", arguments->state,
-                    "steady, healthy (steady without a problem), quorum-lost or parked")
+                    "healthy, quorum-lost, parked, or steady: all members serve and nothing "
+                    "changes, but there may be a problem")
         .show_default();
     verb.add_option("--replicas", arguments->replicas,
                     "also wait until the desired replica count has this value");
