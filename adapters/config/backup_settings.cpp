@@ -46,10 +46,8 @@ Result<std::optional<BackupSettings>> read_backup_settings(const std::filesystem
     return std::optional(std::move(settings));
 }
 
-Result<void> write_backup_settings(const std::filesystem::path& file,
-                                   const BackupSettings& settings) {
-    QUORATE_TRY(make_directory(file.parent_path()));
-    return replace_file(file, json_lines(encoded(settings)) + "\n");
+std::string settings_text(const BackupSettings& settings) {
+    return json_lines(encoded(settings)) + "\n";
 }
 
 Result<Variables> read_credentials(const std::filesystem::path& directory) {

@@ -37,10 +37,9 @@ bool is_encrypted(const BackupSettings& settings);
 
 // Refused: `text` is not such a file. `where` names it in the message.
 Result<BackupSettings> parse_backup_settings(std::string_view text, const std::string& where);
+std::string settings_text(const BackupSettings& settings);
 // nullopt: there is no such file.
 Result<std::optional<BackupSettings>> read_backup_settings(const std::filesystem::path& file);
-Result<void> write_backup_settings(const std::filesystem::path& file,
-                                   const BackupSettings& settings);
 
 // The variables in a directory of credentials; none if the directory is missing.
 Result<Variables> read_credentials(const std::filesystem::path& directory);

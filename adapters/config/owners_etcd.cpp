@@ -173,12 +173,14 @@ std::filesystem::path unpublished_member_file(const machine::Layout& layout) {
     return layout.cluster() / "new-member.json";
 }
 
+constexpr const char* step_for_damaged_file = "remove it, and restart the unit of etcd";
+
 template <class Value>
 Result<std::optional<Value>> read_as_json(const std::filesystem::path& file) {
     const auto text = QUORATE_TRY(read_file(file));
     if (!text) return std::nullopt;
     return QUORATE_TRY(
-        decoded_strictly<Value>(json_in(*text), file, "remove it, and restart the unit of etcd"));
+        decoded_strictly<Value>(json_in(*text), file, step_for_damaged_file));
 }
 
 }  // namespace
@@ -365,19 +367,22 @@ Result<void> check_urls(const ReplicaAddress& member) {
 }
 
 Result<std::vector<ReplicaAddress>> read_adopted_members(const machine::Layout& layout) {
-    using Addresses = std::vector<ReplicaAddress>;
-    const auto read = QUORATE_TRY(read_as_json<Addresses>(layout.adopted_members()));
-    const Addresses members = read.value_or(Addresses());
-    if (members.size() > limits::replicas_max)
-        return refused("lists too many members", layout.adopted_members());
+    const auto text = QUORATE_TRY(read_file(layout.adopted_members()));
+    return parse_adopted_members(text.value_or("[]"), layout.adopted_members());
+}
+
+Result<std::vector<ReplicaAddress>> parse_adopted_members(const std::string& text,
+                                                          const std::filesystem::path& file) {
+    const auto members = QUORATE_TRY(
+        decoded_strictly<std::vector<ReplicaAddress>>(json_in(text), file, step_for_damaged_file));
+    if (members.size() > limits::replicas_max) return refused("lists too many members", file);
     for (const ReplicaAddress& member : members)
         if (!member.name.empty()) QUORATE_TRY(check_urls(member));
     return members;
 }
 
-Result<void> write_adopted_members(const machine::Layout& layout,
-                                   const std::vector<ReplicaAddress>& members) {
-    return replace_file(layout.adopted_members(), json_lines(encoded(members)) + "\n");
+std::string adopted_members_text(const std::vector<ReplicaAddress>& members) {
+    return json_lines(encoded(members)) + "\n";
 }
 
 }  // namespace quorate::agent

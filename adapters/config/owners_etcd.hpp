@@ -110,7 +110,9 @@ Result<void> check_urls(const ReplicaAddress& member);
 
 // As consensus::AdoptedMembers; none: the cluster is not an adopted one.
 Result<std::vector<ReplicaAddress>> read_adopted_members(const machine::Layout& layout);
-Result<void> write_adopted_members(const machine::Layout& layout,
-                                   const std::vector<ReplicaAddress>& members);
+// The content of their file. `file` names it in a refusal.
+Result<std::vector<ReplicaAddress>> parse_adopted_members(const std::string& text,
+                                                          const std::filesystem::path& file);
+std::string adopted_members_text(const std::vector<ReplicaAddress>& members);
 
 }  // namespace quorate::agent

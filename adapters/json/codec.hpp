@@ -17,6 +17,7 @@
 #include <map>
 #include <nlohmann/json.hpp>
 #include <optional>
+#include <set>
 #include <string>
 #include <type_traits>
 #include <utility>
@@ -237,6 +238,18 @@ struct JsonCodec<std::vector<T>> {
                 return "/" + std::to_string(i) + *fault;
         return std::nullopt;
     }
+};
+
+template <class T>
+struct JsonCodec<std::set<T>> {
+    static nlohmann::json write(const std::set<T>& values) {
+        return encoded(std::vector<T>(values.begin(), values.end()));
+    }
+    static void read(const nlohmann::json& json, std::set<T>& values) {
+        for (T& one : decoded<std::vector<T>>(json))
+            values.insert(std::move(one));
+    }
+    static JsonFault fault_in(const nlohmann::json& json) { return fault_as<std::vector<T>>(json); }
 };
 
 template <class T>

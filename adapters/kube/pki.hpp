@@ -34,7 +34,7 @@ Result<void> ensure_ca(const Client& client, const Names& names, const std::file
 Result<void> take_ca(const Client& client, const Names& names, const std::filesystem::path& dir,
                      Span deadline = seconds(5));
 
-// As pki::advance_ca(), for the Secret and then for `dir`. Any number of agents may call it at
+// Takes the step of pki::ca_at() in the Secret and then in `dir`. Any number of agents may call it at
 // once.
 Result<void> advance_ca(pki::RolloutPoint point, OperationId rollout, const Client& client,
                         const Names& names, const std::filesystem::path& dir,

@@ -6,7 +6,6 @@
 
 #include <cstddef>
 #include <filesystem>
-#include <functional>
 #include <string>
 
 #include "adapters/base/result.hpp"
@@ -52,8 +51,9 @@ class Layout {
     // Changes that wait for the store of the backup.
     std::filesystem::path spool() const { return root_ / "spool"; }
 
-    // Copies of what the servers have agreed on (adapters/places/server/shared_files.hpp).
+    // Copies of what the servers have agreed on (adapters/places/machine/shared_config.hpp).
     std::filesystem::path setup() const { return cluster() / "setup.json"; }
+    std::filesystem::path generations() const { return cluster() / "generations"; }
     std::filesystem::path desired() const { return cluster() / "desired.json"; }
     std::filesystem::path record() const { return cluster() / "record.json"; }
     std::filesystem::path name() const { return cluster() / "name"; }    // of the cluster
@@ -102,10 +102,5 @@ class Layout {
     std::filesystem::path root_;
     std::filesystem::path home_;
 };
-
-// Reads and writes shared files in the directory that it is given. It may be called more than once.
-using FileChange = std::function<Result<void>(const Layout&)>;
-// Makes such a change for all agents of a cluster.
-using ChangeSharedFiles = std::function<Result<void>(const FileChange&)>;
 
 }  // namespace quorate::machine

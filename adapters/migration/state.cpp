@@ -95,19 +95,24 @@ namespace {
 // A field that cannot be read gets its default. For the field `needed` that would be wrong, such as
 // the phase in which nothing has changed.
 template <class T>
+Result<T> parse_migration_file(const std::string& text, const std::filesystem::path& file,
+                               const char* needed) {
+    const nlohmann::json json = json_in(text);
+    T value = decoded<T>(json);
+    if (json.contains(needed) && json.at(needed) == encoded(value).at(needed)) return value;
+    return refused(
+        "is damaged; delete it, and if the old store refuses writes, run: quorate migrate abort "
+        "SOURCE",
+        file);
+}
+
+template <class T>
 Result<std::optional<T>> read_migration_file(const std::filesystem::path& file,
                                              const char* needed) {
     constexpr std::uint64_t size_max = 32 << 20;
     const auto text = QUORATE_TRY(read_file(file, size_max));
     if (!text) return std::optional<T>();
-    const nlohmann::json json = json_in(*text);
-    T value = decoded<T>(json);
-    if (json.contains(needed) && json.at(needed) == encoded(value).at(needed))
-        return std::optional(std::move(value));
-    return refused(
-        "is damaged; delete it, and if the old store refuses writes, run: quorate migrate abort "
-        "SOURCE",
-        file);
+    return std::optional(QUORATE_TRY(parse_migration_file<T>(*text, file, needed)));
 }
 
 Result<machine::FileLock> lock_request(const MigrationFiles& files) {
@@ -144,10 +149,11 @@ Result<std::optional<MigrationClaim>> MigrationFiles::read_claim() const {
     return read_migration_file<MigrationClaim>(claim(), "phase");
 }
 
-Result<void> MigrationFiles::write_claim(const std::optional<MigrationClaim>& now) const {
-    if (!now) return remove_tree(claim());
-    return replace_file(claim(), json_line(encoded(*now)) + "\n");
+Result<MigrationClaim> parse_claim(const std::string& text, const std::filesystem::path& file) {
+    return parse_migration_file<MigrationClaim>(text, file, "phase");
 }
+
+std::string claim_text(const MigrationClaim& claim) { return json_line(encoded(claim)) + "\n"; }
 
 bool may_be_closed(const MigrationState& state) {
     return state.phase == MigrationPhase::closing || state.phase == MigrationPhase::switching ||

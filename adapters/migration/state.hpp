@@ -86,6 +86,10 @@ struct MigrationClaim {
     bool operator==(const MigrationClaim&) const = default;
 };
 
+// The content of its file. `file` names it in a refusal.
+Result<MigrationClaim> parse_claim(const std::string& text, const std::filesystem::path& file);
+std::string claim_text(const MigrationClaim& claim);
+
 class MigrationFiles {
   public:
     explicit MigrationFiles(std::filesystem::path folder) : folder_(std::move(folder)) {}
@@ -107,7 +111,6 @@ class MigrationFiles {
     Result<void> retire(OperationId request) const;
 
     Result<std::optional<MigrationClaim>> read_claim() const;
-    Result<void> write_claim(const std::optional<MigrationClaim>& claim) const;  // nullopt: deletes
 
   private:
     std::filesystem::path folder_;

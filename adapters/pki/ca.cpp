@@ -151,14 +151,4 @@ Result<void> write_ca(const fs::path& dir, const Ca& ca) {
     return write_locked(dir, ca);
 }
 
-Result<std::optional<Ca>> change_ca(const fs::path& dir,
-                                    const std::function<Result<Ca>(const Ca&)>& step) {
-    const auto turn = QUORATE_TRY(take_turn(dir));
-    const auto before = QUORATE_TRY(read_ca(dir));
-    if (!before) return before;
-    const Ca after = QUORATE_TRY(step(*before));
-    if (after != *before) QUORATE_TRY(write_locked(dir, after));
-    return std::optional(after);
-}
-
 }  // namespace quorate::pki

@@ -11,7 +11,6 @@
 
 #include <cstdint>
 #include <filesystem>
-#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -54,9 +53,5 @@ std::vector<std::string> fingerprints_in(const std::string& certificates);
 Result<std::optional<Ca>> read_ca(const std::filesystem::path& dir);
 // Replaces all files at once; durable when it returns. Creates the directory.
 Result<void> write_ca(const std::filesystem::path& dir, const Ca& ca);
-// Reads them, and writes what `step` makes of them, while no other process can. Returns the result;
-// nullopt as above.
-Result<std::optional<Ca>> change_ca(const std::filesystem::path& dir,
-                                    const std::function<Result<Ca>(const Ca&)>& step);
 
 }  // namespace quorate::pki

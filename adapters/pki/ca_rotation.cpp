@@ -1,7 +1,6 @@
 #include "adapters/pki/ca_rotation.hpp"
 
 #include "adapters/clock/clock.hpp"
-#include "adapters/pki/pki.hpp"
 #include "adapters/pki/x509.hpp"
 #include "core/base/mix.hpp"
 
@@ -14,14 +13,6 @@ constexpr std::uint64_t digest_mask = (std::uint64_t{1} << 40) - 1;
 
 bool is_id_for(CaRollout kind, OperationId rollout, const Ca& ca) {
     return id_for(kind, ca, rollout.value) == rollout;
-}
-
-Result<void> renew_client_once_next_signs(const std::filesystem::path& dir) {
-    const std::vector<Listed> listed = QUORATE_TRY(list(dir));
-    for (const Listed& one : listed)
-        if (one.file == "client.crt" && one.signed_by != listed.front().fingerprint)
-            QUORATE_TRY(renew(dir, {"client"}));
-    return {};
 }
 
 }  // namespace
@@ -43,14 +34,6 @@ Result<Ca> ca_at(RolloutPoint point, OperationId rollout, const Ca& ca) {
     if (is_id_for(CaRollout::finish, rollout, ca) && stage == Stage::next_signs)
         return forget_former(ca);
     return ca;
-}
-
-Result<void> advance_ca(RolloutPoint point, OperationId rollout, const std::filesystem::path& dir) {
-    const auto step = [&](const Ca& ca) { return ca_at(point, rollout, ca); };
-    const auto ca = QUORATE_TRY(change_ca(dir, step));
-    if (point == RolloutPoint::after_restarts && ca && stage_of(*ca) == Stage::next_signs)
-        return renew_client_once_next_signs(dir);
-    return {};
 }
 
 bool has_expired(const Ca& ca) {

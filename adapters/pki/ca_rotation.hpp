@@ -10,7 +10,6 @@
 #pragma once
 
 #include <cstdint>
-#include <filesystem>
 
 #include "adapters/pki/ca.hpp"
 #include "core/base/ids.hpp"
@@ -26,10 +25,6 @@ OperationId id_for(CaRollout rollout, const Ca& ca, std::uint64_t random);
 // What the CA must be at this point of this rollout. It is `ca` itself when that step is taken
 // already, and for a rollout of any other kind.
 Result<Ca> ca_at(RolloutPoint point, OperationId rollout, const Ca& ca);
-
-// Takes that step in a directory. Once the next CA signs, it also issues client.crt, for clients to
-// copy. Safe to repeat, also after a crash and by several processes at once.
-Result<void> advance_ca(RolloutPoint point, OperationId rollout, const std::filesystem::path& dir);
 
 // The CA that signs has expired, by the system's clock.
 bool has_expired(const Ca& ca);

@@ -61,12 +61,6 @@ Result<SigningKey> read_signing_key(const std::filesystem::path& file) {
     return parse_signing_key(std::move(*text), file);
 }
 
-Result<void> ensure_signing_key(const std::filesystem::path& file) {
-    if (present(file)) return {};
-    const auto key = QUORATE_TRY(new_signing_key());
-    return replace_file(file, key.pem);
-}
-
 Result<std::string> public_signing_key(const std::filesystem::path& file) {
     const auto key = QUORATE_TRY(read_signing_key(file));
     return key.public_key;

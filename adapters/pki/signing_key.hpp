@@ -25,8 +25,6 @@ Result<SigningKey> new_signing_key();
 Result<SigningKey> parse_signing_key(std::string pem, const std::string& where);
 // Empty when there is no such file. Refused: it holds something else.
 Result<SigningKey> read_signing_key(const std::filesystem::path& file);
-// Creates the file unless it exists.
-Result<void> ensure_signing_key(const std::filesystem::path& file);
 // Of the private key in this file; empty when there is no such file.
 Result<std::string> public_signing_key(const std::filesystem::path& file);
 

@@ -2,28 +2,91 @@
 
 #include <sys/stat.h>
 
-#include <nlohmann/json.hpp>
-
 #include "adapters/base/files.hpp"
 #include "adapters/base/sha256.hpp"
+#include "adapters/json/codec.hpp"
 #include "adapters/json/text.hpp"
 #include "adapters/servers/network.hpp"
 #include "core/base/limits.hpp"
 #include "core/wire/consensus.hpp"
 
-namespace quorate::pki {
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(NamedClient, name, uses_gateway, directory)
-}  // namespace quorate::pki
-
 namespace quorate::servers {
-
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(ServerOptions, name, bind, advertise, tls_names,
-                                                etcd, doors, config_dir, port_base, is_adopted,
-                                                is_on_loopback)
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Membership, options, token, mount, clients)
-
 namespace {
 
+struct AddressOfReplica {
+    Ordinal replica;
+    std::string address;
+};
+
+// With its addresses as a list.
+struct WrittenServer {
+    LocalServer server;
+    std::vector<AddressOfReplica> addresses = {};
+};
+
+}  // namespace
+}  // namespace quorate::servers
+
+template <>
+struct quorate::JsonFields<quorate::pki::NamedClient> {
+    static void of(auto& field, auto& x) {
+        field("name", x.name);
+        field("uses_gateway", x.uses_gateway);
+        field("directory", x.directory);
+    }
+};
+
+template <>
+struct quorate::JsonFields<quorate::servers::ServerOptions> {
+    static void of(auto& field, auto& x) {
+        field("name", x.name, may_be_missing);
+        field("bind", x.bind, may_be_missing);
+        field("advertise", x.advertise, may_be_missing);
+        field("tls_names", x.tls_names, may_be_missing);
+        field("etcd", x.etcd, may_be_missing);
+        field("doors", x.doors, may_be_missing);
+        field("config_dir", x.config_dir, may_be_missing);
+        field("port_base", x.port_base, may_be_missing);
+        field("is_adopted", x.is_adopted, may_be_missing);
+        field("is_on_loopback", x.is_on_loopback, may_be_missing);
+    }
+};
+
+template <>
+struct quorate::JsonFields<quorate::servers::Membership> {
+    static void of(auto& field, auto& x) {
+        field("options", x.options);
+        field("token", x.token);
+        field("mount", x.mount);
+        field("clients", x.clients);
+    }
+};
+
+template <>
+struct quorate::JsonFields<quorate::servers::AddressOfReplica> {
+    static void of(auto& field, auto& x) {
+        field("replica", x.replica);
+        field("address", x.address);
+    }
+};
+
+template <>
+struct quorate::JsonFields<quorate::servers::WrittenServer> {
+    static void of(auto& field, auto& x) {
+        field("replica", x.server.self.replica);
+        field("id", x.server.self.id);
+        field("admission", x.server.self.admission);
+        field("options", x.server.options);
+        field("addresses", x.addresses);
+        field("stands_alone", x.server.stands_alone);
+    }
+};
+
+namespace quorate::servers {
+namespace {
+
+constexpr const char* step_for_damaged_file =
+    "put back a copy, or move the whole directory away and join again";
 constexpr std::size_t checksum_size = 32;
 
 std::string checksum_of(std::string_view bytes) {
@@ -34,12 +97,6 @@ std::string checksum_of(std::string_view bytes) {
 
 std::filesystem::path membership_file(const std::filesystem::path& config_dir) {
     return config_dir / "server.json";
-}
-
-tl::unexpected<Failure> damaged_file(const std::string& why, const std::filesystem::path& file) {
-    return refused("is damaged (" + why +
-                       "); put back a copy, or move the whole directory away and join again",
-                   file);
 }
 
 }  // namespace
@@ -53,33 +110,20 @@ std::vector<std::uint16_t> ports_of_replica(const ServerOptions& options) {
 Result<LocalServer> read_local_server(const machine::Layout& layout) {
     const auto text = QUORATE_TRY(read_file(layout.server()));
     if (!text) return refused("is not the directory of a server", layout.root());
-    try {
-        const nlohmann::json json = json_in(*text);
-        LocalServer server{{Ordinal{json.at("replica").get<std::uint32_t>()},
-                            consensus::ServerId{json.at("id").get<std::uint64_t>()},
-                            json.at("admission").get<std::uint64_t>()},
-                           json.at("options").get<ServerOptions>()};
-        for (const nlohmann::json& one : json.at("addresses"))
-            one.at("address").get_to(server.addresses[{one.at("replica").get<std::uint32_t>()}]);
-        json.at("stands_alone").get_to(server.stands_alone);
-        if (server.self.replica.value < limits::replicas_max) return server;
-        return damaged_file("there is no such replica", layout.server());
-    } catch (const nlohmann::json::exception& error) {
-        return damaged_file(error.what(), layout.server());
-    }
+    auto [server, addresses] = QUORATE_TRY(
+        decoded_strictly<WrittenServer>(json_in(*text), layout.server(), step_for_damaged_file));
+    for (const auto& [replica, address] : addresses)
+        server.addresses[replica] = address;
+    if (server.self.replica.value < limits::replicas_max) return server;
+    return refused(std::string("is damaged: there is no such replica; ") + step_for_damaged_file,
+                   layout.server());
 }
 
 Result<void> write_local_server(const machine::Layout& layout, const LocalServer& server) {
-    nlohmann::json addresses = nlohmann::json::array();
+    WrittenServer written{server};
     for (const auto& [replica, address] : server.addresses)
-        addresses.push_back({{"replica", replica.value}, {"address", address}});
-    return replace_file(layout.server(), json_lines({{"replica", server.self.replica.value},
-                                                     {"id", server.self.id.value},
-                                                     {"admission", server.self.admission},
-                                                     {"options", server.options},
-                                                     {"addresses", addresses},
-                                                     {"stands_alone", server.stands_alone}}) +
-                                             "\n");
+        written.addresses.push_back({replica, address});
+    return replace_file(layout.server(), json_lines(encoded(written)) + "\n");
 }
 
 Result<std::optional<consensus::Acceptor>> read_acceptor(const machine::Layout& layout) {
@@ -101,17 +145,14 @@ Result<std::optional<Membership>> read_membership(const std::filesystem::path& c
     if (config_dir.empty()) return std::nullopt;
     const auto text = QUORATE_TRY(read_file(membership_file(config_dir)));
     if (!text) return std::nullopt;
-    try {
-        return json_in(*text).get<Membership>();
-    } catch (const nlohmann::json::exception& error) {
-        return damaged_file(error.what(), membership_file(config_dir));
-    }
+    return QUORATE_TRY(decoded_strictly<Membership>(json_in(*text), membership_file(config_dir),
+                                                    step_for_damaged_file));
 }
 
 Result<void> write_membership(const Membership& membership) {
     const std::filesystem::path config_dir = membership.options.config_dir;
     if (!present(config_dir)) QUORATE_TRY(make_directory(config_dir));
-    return replace_file(membership_file(config_dir), json_lines(membership) + "\n");
+    return replace_file(membership_file(config_dir), json_lines(encoded(membership)) + "\n");
 }
 
 Result<void> forget_membership(const std::filesystem::path& config_dir) {

@@ -125,7 +125,6 @@ CLOCK = re.compile(
 )
 CLOCK_FOLDERS = ("adapters/clock", "tools")
 CLOCK_EXCEPTIONS = {
-    "adapters/places/machine/generations.cpp": "the age of a folder is measured by the clock of files",
     "adapters/process/etcd_binary.cpp": "poll() takes a time limit, which only the steady clock can keep",
 }
 

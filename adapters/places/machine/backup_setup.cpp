@@ -17,6 +17,7 @@
 #include "adapters/machine/home.hpp"
 #include "adapters/object_store/check.hpp"
 #include "adapters/object_store/program_filter.hpp"
+#include "adapters/places/machine/shared_config.hpp"
 
 namespace quorate::machine {
 namespace {
@@ -266,11 +267,10 @@ Result<BackupPlan> plan_backup(const Layout& layout, const BackupChange& change,
     return plan;
 }
 
-Result<void> save_backup(const Layout& layout, const BackupPlan& plan) {
-    if (!plan.is_changed) return {};
-    // Agents act on the settings, so the credentials must be there before them.
-    QUORATE_TRY(agent::write_credentials(backup_credentials_directory(layout), plan.credentials));
-    return agent::write_backup_settings(backup_settings_file(layout), plan.settings);
+void save_backup(SharedConfig& config, const BackupPlan& plan) {
+    if (!plan.is_changed) return;
+    config.backup = plan.settings;
+    config.credentials = plan.credentials;
 }
 
 std::string render(const BackupPlan& plan, const Layout& layout) {

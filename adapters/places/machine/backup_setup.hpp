@@ -2,7 +2,7 @@
 // has a copy of its settings and credentials in D/backup.
 //
 //     const auto plan = plan_backup(layout, {.enabled = true, .store = "s3://backups/a"}, warn);
-//     if (plan) return save_backup(layout, *plan);
+//     if (plan) save_backup(config, *plan);
 #pragma once
 
 #include <filesystem>
@@ -18,6 +18,8 @@
 #include "adapters/machine/layout.hpp"
 
 namespace quorate::machine {
+
+struct SharedConfig;
 
 std::filesystem::path backup_settings_file(const Layout& layout);
 std::filesystem::path backup_credentials_directory(const Layout& layout);
@@ -49,7 +51,7 @@ struct BackupPlan {
 // checks the result: its values, its keys by encrypting with them, and a new store by writing to
 // it. Changes nothing in D.
 Result<BackupPlan> plan_backup(const Layout& layout, const BackupChange& change, const Warn& warn);
-Result<void> save_backup(const Layout& layout, const BackupPlan& plan);
+void save_backup(SharedConfig& config, const BackupPlan& plan);
 
 // "continuous backup to s3://backups/prod, encrypted; keeps ...", and where its credentials are.
 std::string render(const BackupPlan& plan, const Layout& layout);

@@ -1,6 +1,6 @@
-// The generations of a cluster of servers. A command writes what its rolling restart changes to
-// cluster/generations/ID/. Agents that start during that rollout apply the change to
-// cluster/setup.json as they read it, and KeepGeneration applies it to the file.
+// The generations of a cluster of servers. A command adds what its rolling restart changes to the
+// SharedConfig, whose copy is in cluster/generations/ID/. Agents that start during that rollout
+// apply the change to the kept Setup as they read it, and KeepGeneration applies it for good.
 //
 // A generation is a change rather than a whole Setup, so that it also holds after another `up`.
 #pragma once
@@ -16,6 +16,8 @@
 
 namespace quorate::machine {
 
+struct SharedConfig;
+
 // Applying it twice is applying it once. An empty one only restarts the replicas.
 struct SetupChange {
     std::filesystem::path etcd = {};   // absolute; empty: it stays
@@ -25,6 +27,12 @@ struct SetupChange {
     bool operator==(const SetupChange&) const = default;
 };
 
+struct Generation {
+    SetupChange change;
+    Instant made_at = {};  // by the clock of the server on which the command ran
+    bool operator==(const Generation&) const = default;
+};
+
 // Refused: a value is wrong, alone or together with the others.
 Result<Setup> with_change(Setup setup, const SetupChange& change);
 
@@ -32,10 +40,11 @@ Result<Setup> with_change(Setup setup, const SetupChange& change);
 Result<Setup> kept_setup(const Layout& layout);
 // The etcd of replica 0 in that file; empty when the file cannot be read.
 std::filesystem::path kept_etcd(const Layout& layout);
-// Applies the change to that file, under a lock.
-Result<void> change_kept_setup(const Layout& layout, const SetupChange& change);
 
-Result<void> write_generation(const Layout& layout, OperationId id, const SetupChange& change);
+std::filesystem::path generation_file(const Layout& layout, OperationId id);
+// The content of that file. `file` names it in a refusal.
+Result<Generation> parse_generation(const std::string& text, const std::filesystem::path& file);
+std::string generation_text(const Generation& generation);
 // Refused: it is missing or damaged.
 Result<SetupChange> read_generation(const Layout& layout, OperationId id);
 
@@ -47,11 +56,11 @@ void forget_starts(const Layout& layout, OperationId id, Ordinal replica);
 
 // The command KeepGeneration. Does nothing unless the record's operation is this one and is
 // committed: an agent that was slow must not undo a later change.
-Result<void> keep_generation(const Layout& layout, OperationId id);
+Result<void> keep_generation(SharedConfig& config, const std::optional<ClusterRecord>& record,
+                             OperationId id);
 // Deletes this generation, and those whose request never reached the record or was replaced there.
-void discard_generation(const Layout& layout, OperationId id);
-// The same for all agents. After a failure, the generation only takes room.
-void discard_generation(const ChangeSharedFiles& change_files, OperationId id);
+void discard_generation(SharedConfig& config, const std::optional<ClusterRecord>& record,
+                        OperationId id, Instant now);
 
 // The record's operation if it is a rollout that has not ended; nullopt also without a record.
 std::optional<Operation> unfinished_rollout(const Layout& layout);

@@ -1,24 +1,54 @@
 #include "adapters/places/machine/setup.hpp"
 
-#include <nlohmann/json.hpp>
-
 #include "adapters/base/files.hpp"
 #include "adapters/config/etcd_arguments.hpp"
+#include "adapters/json/codec.hpp"
+#include "adapters/json/field.hpp"
 #include "adapters/json/text.hpp"
 
 namespace quorate::machine {
 namespace {
 
-constexpr int format = 1;
+constexpr int setup_format = 1;
 
-Result<void> set_all(agent::Choices& choices, const nlohmann::json& settings) {
-    for (const auto& [key, value] : settings.items())
-        if (key != "peers_over")  // earlier builds wrote it
-            QUORATE_TRY(agent::set(choices, key, value.get<std::string>()));
-    return {};
-}
+struct EtcdOfReplica {
+    std::uint32_t ordinal = 0;
+    std::filesystem::path etcd;
+};
+
+// With the parts of a Setup that have another form in the file.
+struct WrittenSetup {
+    Setup setup;
+    int format = setup_format;
+    std::vector<EtcdOfReplica> etcd_of = {};
+    Assignments settings = {};
+};
 
 }  // namespace
+}  // namespace quorate::machine
+
+template <>
+struct quorate::JsonFields<quorate::machine::EtcdOfReplica> {
+    static void of(auto& field, auto& x) {
+        field("ordinal", x.ordinal);
+        field("etcd", x.etcd);
+    }
+};
+
+template <>
+struct quorate::JsonFields<quorate::machine::WrittenSetup> {
+    static void of(auto& field, auto& x) {
+        field("format", x.format);
+        field("etcd", x.setup.etcd);
+        field("etcd_of", x.etcd_of, may_be_missing);
+        field("tls", x.setup.tls);
+        field("port_base", x.setup.port_base);
+        field("settings", x.settings);
+        field("assigned", x.setup.assigned, may_be_missing);
+    }
+};
+
+namespace quorate::machine {
 
 const std::filesystem::path& etcd_of(const Setup& setup, Ordinal ordinal) {
     const auto found = setup.etcd_of.find(ordinal.value);
@@ -86,47 +116,27 @@ Result<std::optional<Setup>> read_setup(const std::filesystem::path& file) {
 }
 
 Result<Setup> parse_setup(const std::string& text, const std::filesystem::path& file) {
-    const auto damaged = [&file](const std::string& why) {
-        return refused("is damaged (" + why + "); restart this server, which writes it again",
-                       file);
-    };
     const auto json = json_in(text);
-    if (!json.is_object()) return damaged("it is not a JSON object");
-    try {
-        if (json.at("format") != format)
-            return refused("was written by a different release of Quorate", file);
-        Setup setup;
-        setup.etcd = json.at("etcd").get<std::string>();
-        for (const auto& one : json.value("etcd_of", nlohmann::json::array()))
-            setup.etcd_of[one.at("ordinal").get<std::uint32_t>()] =
-                one.at("etcd").get<std::string>();
-        setup.tls = json.at("tls").get<bool>();
-        setup.port_base = json.at("port_base").get<std::uint16_t>();
-        setup.assigned = json.value("assigned", Assignments());
-        if (auto done = set_all(setup.choices, json.at("settings")); !done)
+    if (const auto& format = field(json, "/format"); !format.is_null() && format != setup_format)
+        return refused("was written by a different release of Quorate", file);
+    auto written = QUORATE_TRY(
+        decoded_strictly<WrittenSetup>(json, file, "restart this server, which writes it again"));
+    for (const auto& [ordinal, etcd] : written.etcd_of)
+        written.setup.etcd_of[ordinal] = etcd;
+    written.settings.erase("peers_over");  // earlier builds wrote it
+    for (const auto& [key, value] : written.settings)
+        if (const auto done = agent::set(written.setup.choices, key, value); !done)
             return refused(done.error().what, file);
-        return setup;
-    } catch (const nlohmann::json::exception& error) {
-        return damaged(error.what());
-    }
-}
-
-Result<void> write_setup(const std::filesystem::path& file, const Setup& setup) {
-    return replace_file(file, setup_text(setup));
+    return written.setup;
 }
 
 std::string setup_text(const Setup& setup) {
-    nlohmann::json settings = nlohmann::json::object();
-    for (const agent::KeyText& key : agent::keys_of(setup.choices))
-        settings[key.key] = key.value;
-    nlohmann::json others = nlohmann::json::array();
+    WrittenSetup written{setup};
     for (const auto& [ordinal, etcd] : setup.etcd_of)
-        others.push_back({{"ordinal", ordinal}, {"etcd", etcd.string()}});
-    const nlohmann::json json = {
-        {"format", format},          {"etcd", setup.etcd.string()},  {"etcd_of", others},
-        {"tls", setup.tls},          {"port_base", setup.port_base}, {"settings", settings},
-        {"assigned", setup.assigned}};
-    return json_lines(json) + "\n";
+        written.etcd_of.push_back({ordinal, etcd});
+    for (const agent::KeyText& key : agent::keys_of(setup.choices))
+        written.settings[key.key] = key.value;
+    return json_lines(encoded(written)) + "\n";
 }
 
 }  // namespace quorate::machine

@@ -47,6 +47,5 @@ std::string setup_text(const Setup& setup);
 
 // nullopt: there is no such file.
 Result<std::optional<Setup>> read_setup(const std::filesystem::path& file);
-Result<void> write_setup(const std::filesystem::path& file, const Setup& setup);
 
 }  // namespace quorate::machine

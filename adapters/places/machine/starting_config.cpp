@@ -3,6 +3,7 @@
 #include "adapters/agent/etcd_start.hpp"
 #include "adapters/base/own_program.hpp"
 #include "adapters/base/wording.hpp"
+#include "adapters/clock/clock.hpp"
 #include "adapters/machine/home.hpp"
 #include "adapters/machine/record.hpp"
 #include "adapters/pki/ca_rotation.hpp"
@@ -52,24 +53,23 @@ struct Start {
     process::EtcdBinary etcd;
 };
 
-// Most rollouts leave the CA as it is, and must not depend on a write of the shared files.
+// Most rollouts leave the CA as it is, and must not depend on a write of the SharedConfig.
 Result<void> advance_ca_before_restart(OperationId generation, const Layout& layout,
-                                       const ChangeSharedFiles& change_files) {
+                                       const ChangeConfig& change_config) {
     constexpr auto point = pki::RolloutPoint::before_restart;
     const auto ca = QUORATE_TRY(pki::read_ca(layout.pki()));
     if (!ca || QUORATE_TRY(pki::ca_at(point, generation, *ca)) == *ca) return {};
-    return change_files(
-        [&](const Layout& files) { return pki::advance_ca(point, generation, files.pki()); });
+    return advance_ca(change_config, point, generation);
 }
 
 // The generation is read before the kept Setup: it is deleted only after it has become part of
 // that.
 Result<Start> start_with(OperationId generation, const Layout& layout, Ordinal self,
-                         const ChangeSharedFiles& change_files) {
+                         const ChangeConfig& change_config) {
     SetupChange change;
     if (generation != OperationId{}) {
         change = QUORATE_TRY(read_generation(layout, generation));
-        QUORATE_TRY(advance_ca_before_restart(generation, layout, change_files));
+        QUORATE_TRY(advance_ca_before_restart(generation, layout, change_config));
     }
     const Setup kept = QUORATE_TRY(kept_setup(layout));
     const Setup setup = QUORATE_TRY(with_change(kept, change));
@@ -89,14 +89,14 @@ bool is_on_trial(const agent::AgentConfig& config, const Layout& layout) {
 
 // Sets `config.generation`. One that cannot start is reported, and the kept Setup runs instead.
 Result<Start> choose_generation(agent::AgentConfig& config, const Layout& layout,
-                                const ChangeSharedFiles& change_files) {
+                                const ChangeConfig& change_config) {
     agent::GenerationSpec& generation = config.generation;
     generation.id = generation_of(config, layout);
-    generation.keep = [change_files](OperationId id) {
-        return change_files([id](const Layout& files) { return keep_generation(files, id); });
+    generation.keep = [change_config](OperationId id) {
+        return change_config([id](SharedConfig& shared, const auto& record) { return keep_generation(shared, record, id); });
     };
-    generation.discard = [change_files](OperationId id) { discard_generation(change_files, id); };
-    auto start = start_with(generation.id, layout, config.self, change_files);
+    generation.discard = [change_config](OperationId id) { discard_generation(change_config, id); };
+    auto start = start_with(generation.id, layout, config.self, change_config);
     if (start && is_on_trial(config, layout))
         if (auto counted = count_start(layout, generation.id, config.self); !counted)
             start = tl::unexpected(counted.error());
@@ -106,7 +106,7 @@ Result<Start> choose_generation(agent::AgentConfig& config, const Layout& layout
         generation.failure = text_of(start.error());
     else
         generation.id = {};
-    return start_with({}, layout, config.self, change_files);
+    return start_with({}, layout, config.self, change_config);
 }
 
 agent::AgentConfig config_of(const Layout& layout, Ordinal self, const Setup& setup) {
@@ -134,9 +134,9 @@ agent::Paths paths_of(const Layout& layout, Ordinal self) {
 }
 
 Result<agent::AgentConfig> starting_config(const Layout& layout, Ordinal self,
-                                           const ChangeSharedFiles& change_files) {
+                                           const ChangeConfig& change_config) {
     agent::AgentConfig before = config_of(layout, self, QUORATE_TRY(kept_setup(layout)));
-    const Start start = QUORATE_TRY(choose_generation(before, layout, change_files));
+    const Start start = QUORATE_TRY(choose_generation(before, layout, change_config));
     agent::AgentConfig config = config_of(layout, self, start.setup);
     config.generation = before.generation;
     config.etcd = start.etcd.path;
@@ -146,6 +146,21 @@ Result<agent::AgentConfig> starting_config(const Layout& layout, Ordinal self,
     config.backup = backup_spec_of(layout, self, config.etcd);
     config.restore = restore_spec_of(layout, self);
     return config;
+}
+
+Result<void> advance_ca(const ChangeConfig& change_config, pki::RolloutPoint point,
+                        OperationId rollout) {
+    return change_config([&](SharedConfig& config, const auto&) -> Result<void> {
+        config.ca = QUORATE_TRY(pki::ca_at(point, rollout, config.ca));
+        return {};
+    });
+}
+
+void discard_generation(const ChangeConfig& change_config, OperationId id) {
+    std::ignore = change_config([id](SharedConfig& config, const auto& record) {
+        discard_generation(config, record, id, clock::wall());
+        return Result<void>();
+    });
 }
 
 }  // namespace quorate::machine

@@ -2,7 +2,8 @@
 #pragma once
 
 #include "adapters/config/agent_config.hpp"
-#include "adapters/machine/layout.hpp"
+#include "adapters/pki/ca_rotation.hpp"
+#include "adapters/places/machine/shared_config.hpp"
 
 namespace quorate::machine {
 
@@ -11,6 +12,12 @@ agent::Paths paths_of(const Layout& layout, Ordinal self);
 // The kept settings, or the new settings of a rolling restart that is under way. Refused: the etcd
 // that they name cannot be used.
 Result<agent::AgentConfig> starting_config(const Layout& layout, Ordinal self,
-                                           const ChangeSharedFiles& change_files);
+                                           const ChangeConfig& change_config);
+
+// Takes the step of pki::ca_at() for all servers.
+Result<void> advance_ca(const ChangeConfig& change_config, pki::RolloutPoint point,
+                        OperationId rollout);
+// For all servers. After a failure, the generation only takes room.
+void discard_generation(const ChangeConfig& change_config, OperationId id);
 
 }  // namespace quorate::machine

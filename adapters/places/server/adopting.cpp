@@ -119,10 +119,10 @@ Result<void> found_by_adoption(const machine::Layout& layout, const ServerOption
     consensus::Acceptor acceptor = adopting_acceptor({random_number()}, std::move(record), first);
     consensus::SharedState& state = acceptor.accepted->state;
     const machine::Setup setup = QUORATE_TRY(adopted_setup(options));
-    return fill_directory(layout, [&](const machine::Layout& filled) -> Result<void> {
-        QUORATE_TRY(write_first_files(filled, options, {}, setup));
-        QUORATE_TRY(agent::write_adopted_members(filled, members));
-        state.files = QUORATE_TRY(collect_shared_files(filled));
+    machine::SharedConfig config = QUORATE_TRY(first_config(options, {}, setup));
+    config.adopted = members;
+    state.files = QUORATE_TRY(shared_files_of(texts_of(config)));
+    return fill_directory(layout, [&](const machine::Layout& filled) {
         return write_server(filled, {*server_with_id(state, first.id), options}, acceptor);
     });
 }

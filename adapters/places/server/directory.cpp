@@ -83,7 +83,7 @@ std::filesystem::path own_hosts_file(const machine::Layout& layout) {
     return layout.root() / "hosts";
 }
 
-Result<void> fill_directory(const machine::Layout& layout, const machine::FileChange& fill) {
+Result<void> fill_directory(const machine::Layout& layout, const WriteDirectory& fill) {
     if (!present(layout.root())) QUORATE_TRY(make_directory(layout.root()));
     const Scratch scratch(scratch_path(layout.root(), "server"));
     const machine::Layout filled(scratch.path());

@@ -4,6 +4,7 @@
 
 #include <filesystem>
 #include <functional>
+#include <functional>
 
 #include "adapters/machine/file_lock.hpp"
 #include "adapters/machine/layout.hpp"
@@ -31,8 +32,9 @@ std::filesystem::path former_servers(const machine::Layout& layout);
 // Where a server keeps its hosts file unless a person names another.
 std::filesystem::path own_hosts_file(const machine::Layout& layout);
 
+using WriteDirectory = std::function<Result<void>(const machine::Layout&)>;
 // `fill` writes the files of a new server to a temporary directory. They are then moved in place.
-Result<void> fill_directory(const machine::Layout& layout, const machine::FileChange& fill);
+Result<void> fill_directory(const machine::Layout& layout, const WriteDirectory& fill);
 
 // From now on no server starts here unless a person asks for that. A running one stops.
 Result<void> mark_as_removed(const machine::Layout& layout);

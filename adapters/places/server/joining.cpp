@@ -422,18 +422,16 @@ class FirstStart {
                                "; to join it, name one of its servers with --server. For a new "
                                "cluster, leave the token out or choose one of your own",
                            "--cluster-init");
-        const auto fill = [&](const machine::Layout& filled) -> Result<void> {
-            QUORATE_TRY(write_first_files(filled, options_, token_, setup));
-            if (start_.member) QUORATE_TRY(agent::write_adopted_members(filled, {*start_.member}));
-            consensus::Acceptor acceptor = consensus::founding_acceptor(
-                {Ordinal{0}, {random_number()}}, Desired{1, PodManagement::ordered});
-            consensus::SharedState& state = acceptor.accepted->state;
-            admit({options_.name, id_, {}}, state);
-            state.files = QUORATE_TRY(collect_shared_files(filled));
-            QUORATE_TRY(write_server(filled, {*server_with_id(state, id_), options_}, acceptor));
-            return start_.stage_data ? start_.stage_data(filled) : Result<void>();
-        };
-        QUORATE_TRY(fill_directory(layout_, fill));
+        machine::SharedConfig config = QUORATE_TRY(first_config(options_, token_, setup));
+        if (start_.member) config.adopted = {*start_.member};
+        consensus::Acceptor acceptor = consensus::founding_acceptor(
+            {Ordinal{0}, {random_number()}}, Desired{1, PodManagement::ordered});
+        consensus::SharedState& state = acceptor.accepted->state;
+        admit({options_.name, id_, {}}, state);
+        state.files = QUORATE_TRY(shared_files_of(texts_of(config)));
+        QUORATE_TRY(fill_directory(layout_, [&](const machine::Layout& filled) {
+            return write_server(filled, {*server_with_id(state, id_), options_}, acceptor);
+        }));
         return StartOutcome::founded;
     }
 
@@ -501,20 +499,17 @@ Result<void> write_joined_server(const machine::Layout& layout, const consensus:
     return write_server(layout, {self, options, reply.addresses}, acceptor);
 }
 
-Result<void> write_first_files(const machine::Layout& layout, const ServerOptions& options,
-                               const Token& token, const machine::Setup& setup) {
-    const std::string cluster = new_cluster_name();
-    std::string names;
+Result<machine::SharedConfig> first_config(const ServerOptions& options, const Token& token,
+                                           const machine::Setup& setup) {
+    machine::SharedConfig config;
+    config.setup = setup;
+    config.ca = QUORATE_TRY(pki::make_ca());
+    config.name = new_cluster_name();
+    config.token = (token.text.empty() ? new_token(config.name) : token).text;
     for (const std::string& name : options.tls_names)
-        names += name + "\n";
-    const auto ca = QUORATE_TRY(pki::make_ca());
-    QUORATE_TRY(pki::write_ca(layout.pki(), ca));
-    QUORATE_TRY(pki::ensure_signing_key(layout.pki() / pki::signing_key_file));
-    QUORATE_TRY(replace_file(layout.name(), cluster));
-    QUORATE_TRY(
-        replace_file(layout.token(), (token.text.empty() ? new_token(cluster) : token).text));
-    QUORATE_TRY(replace_file(layout.tls_names(), names));
-    return write_setup(layout.setup(), setup);
+        config.tls_names += name + "\n";
+    config.signing_key = QUORATE_TRY(pki::new_signing_key()).pem;
+    return config;
 }
 
 Result<consensus::JoinReply> ask_any_door(const ServerOptions& options, const Token& token,

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "adapters/machine/layout.hpp"
-#include "adapters/places/machine/setup.hpp"
+#include "adapters/places/machine/shared_config.hpp"
 #include "adapters/servers/local_files.hpp"
 #include "adapters/servers/token.hpp"
 #include "core/model/policy.hpp"
@@ -21,8 +21,6 @@ struct ServerStart {
     bool founds = false;
     bool starts_over = false;
     Span patience;  // for other machines that are to found the cluster, or to answer
-    // Called for a new cluster before its directory is in place, to give it data.
-    machine::FileChange stage_data = {};
     std::optional<ReplicaAddress> member = {};  // if the unit of its owner configures etcd
     // Called with the members of an adopted cluster before it is asked to list this one. Blocks.
     std::function<Result<void>(const std::vector<ReplicaAddress>&)> check_members = {};
@@ -40,9 +38,9 @@ Result<StartOutcome> become_server(const machine::Layout& layout, const ServerSt
 // Asks the first of `options.doors` that knows the token. The reply has a chosen proposal. Blocks.
 Result<consensus::JoinReply> ask_any_door(const ServerOptions& options, const Token& token,
                                           const consensus::JoinRequest& request);
-// The shared files of a new cluster. With an empty token it gets a random one.
-Result<void> write_first_files(const machine::Layout& layout, const ServerOptions& options,
-                               const Token& token, const machine::Setup& setup);
+// Of a new cluster. With an empty token it gets a random one.
+Result<machine::SharedConfig> first_config(const ServerOptions& options, const Token& token,
+                                           const machine::Setup& setup);
 // The files of a server, and its copies of what the acceptor has accepted.
 Result<void> write_server(const machine::Layout& layout, LocalServer server,
                           const consensus::Acceptor& acceptor);

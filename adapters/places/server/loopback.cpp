@@ -66,17 +66,17 @@ consensus::ServersOnDisk servers_on_disk(const machine::Layout& any) {
 
 }  // namespace
 
-Result<void> found_on_loopback(const machine::Layout& any, const machine::Setup& setup,
-                               std::uint32_t replicas, const machine::FileChange& first_files) {
+Result<void> found_on_loopback(const machine::Layout& any, const machine::SharedConfig& config,
+ std::uint32_t replicas, const WriteDirectory& first_files) {
+    const machine::Setup& setup = config.setup;
     consensus::Acceptor acceptor = consensus::founding_acceptor(
         {Ordinal{0}, {random_number()}}, Desired{replicas, PodManagement::parallel});
     consensus::SharedState& state = acceptor.accepted->state;
     for (std::uint32_t i = 0; i < replicas; ++i)
         admit({std::to_string(i), consensus::ServerId{random_number()}, {}}, state);
+    state.files = QUORATE_TRY(shared_files_of(texts_of(config)));
     const auto fill = [&](const machine::Layout& filled) -> Result<void> {
-        QUORATE_TRY(write_first_files(filled, {}, {}, setup));
         QUORATE_TRY(first_files(filled));
-        state.files = QUORATE_TRY(collect_shared_files(filled));
         QUORATE_TRY(write_loopback_server(filled, setup, state.servers[Ordinal{0}].id, acceptor));
         return link_list_of_clients(any, filled);
     };

@@ -7,7 +7,7 @@
 #include <map>
 
 #include "adapters/machine/file_lock.hpp"
-#include "adapters/places/machine/setup.hpp"
+#include "adapters/places/server/directory.hpp"
 #include "adapters/places/server/shared_files.hpp"
 #include "core/consensus/participant.hpp"
 
@@ -15,8 +15,8 @@ namespace quorate::servers {
 
 // Writes the directories of a new cluster. `first_files` adds files to server 0 before they are
 // in place. After a crash, scale_on_loopback() adds the servers that are missing.
-Result<void> found_on_loopback(const machine::Layout& any, const machine::Setup& setup,
-                               std::uint32_t replicas, const machine::FileChange& first_files);
+Result<void> found_on_loopback(const machine::Layout& any, const machine::SharedConfig& config,
+ std::uint32_t replicas, const WriteDirectory& first_files);
 
 // Whether scale_on_loopback() would change something, by what this server has accepted last.
 bool needs_scaling(const machine::Layout& layout, std::uint32_t replicas);

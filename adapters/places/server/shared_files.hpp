@@ -1,29 +1,20 @@
-// The files that all servers of a cluster have in common: its settings and their generations, its
-// CA, name and token, the settings, credentials and signing key of its backup, and the claim of a
-// migration.
-//
-// They are part of the state that the servers agree on, and each server keeps a copy in its
-// directory. Code that changes them gets a temporary directory with the newest ones, and its result
-// is written by compare-and-swap.
+// Reads and writes the SharedConfig (adapters/places/machine/shared_config.hpp) in the state that
+// the servers agree on, and copies that state to the directory of a server.
 #pragma once
 
 #include <string>
 
-#include "adapters/machine/layout.hpp"
+#include "adapters/places/machine/shared_config.hpp"
 #include "core/consensus/protocol.hpp"
 
 namespace quorate::servers {
 
 // Refused: together they are too large.
-Result<consensus::SharedFiles> collect_shared_files(const machine::Layout& layout);
+Result<consensus::SharedFiles> shared_files_of(const machine::SharedTexts& texts);
 
-// Makes the directory hold exactly these shared files, and writes only those that differ.
-// `own_etcd`: for settings that name no etcd, or none that this machine has; empty: they stay.
-Result<void> copy_shared_files(const consensus::SharedFiles& files, const machine::Layout& layout,
-                               const std::string& own_etcd);
-
-// The shared files, the desired replicas and the record. The last copy is not synced, so it counts
+// The SharedConfig, the desired replicas and the record. The last copy is not synced, so it counts
 // only after a call in this life of the machine. `before`: what was copied last; null: nothing.
+// `own_etcd`: as in machine::copy_texts().
 Result<void> copy_shared_state(const consensus::SharedState& state,
                                const consensus::SharedState* before, const machine::Layout& layout,
                                const std::string& own_etcd);
@@ -36,11 +27,6 @@ AskChange through_server(const machine::Layout& layout);
 Result<consensus::SharedState> make_change(const AskChange& ask, consensus::Change change);
 
 // Unavailable: the server does not run, or has no majority.
-Result<void> change_shared_files(const machine::Layout& layout, const machine::FileChange& change,
-                                 const AskChange& ask);
-inline Result<void> change_shared_files(const machine::Layout& layout,
-                                        const machine::FileChange& change) {
-    return change_shared_files(layout, change, through_server(layout));
-}
+Result<void> change_shared_config(const AskChange& ask, const machine::ConfigChange& change);
 
 }  // namespace quorate::servers

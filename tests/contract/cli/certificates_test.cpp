@@ -8,6 +8,7 @@
 #include "adapters/machine/home.hpp"
 #include "adapters/pki/ca.hpp"
 #include "adapters/pki/pki.hpp"
+#include "adapters/places/server/joining.hpp"
 #include "adapters/places/server/loopback.hpp"
 #include "tests/contract/cli/exit_codes.hpp"
 #include "tests/support/process.hpp"
@@ -31,15 +32,16 @@ struct CertificateVerbs : testing::Test {
     void make(std::int64_t years) const {
         machine::Setup setup;
         setup.etcd = "/usr/bin/etcd";
-        ASSERT_TRUE(servers::found_on_loopback(layout, setup, 1,
+        ASSERT_TRUE(servers::found_on_loopback(layout, servers::first_config({}, {}, setup).value(), 1,
                                                [](const auto&) { return Result<void>(); }));
         ASSERT_TRUE(write_replica_count(layout, 1));
         if (years == 0) return;
         auto stopped = servers::StoppedServers::open(layout);
-        const auto age = [&](const machine::Layout& files) {
-            return pki::write_ca(files.pki(), pki::make_ca(years_ago(years)).value());
+        const auto age = [&](machine::SharedConfig& config, const auto&) {
+            config.ca = pki::make_ca(years_ago(years)).value();
+            return Result<void>();
         };
-        ASSERT_TRUE(servers::change_shared_files(layout, age, stopped.value().asker()));
+        ASSERT_TRUE(servers::change_shared_config(stopped.value().asker(), age));
     }
     Ran quorate(std::vector<std::string> words) const {
         words.insert(words.begin(), {test::quorate_binary(), "certificates"});

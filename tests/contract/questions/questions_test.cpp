@@ -130,7 +130,7 @@ struct Volume : testing::Test {
         machine::Setup setup;
         setup.etcd = must(process::find_etcd(test::variable("QUORATE_ETCD"))).path;
         must(make_directory(layout.cluster()));
-        must(machine::write_setup(layout.setup(), setup));
+        must(replace_file(layout.setup(), setup_text(setup)));
         return last;
     }
 

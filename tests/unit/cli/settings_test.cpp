@@ -177,7 +177,7 @@ TEST_F(Yaml, WhatUpSettledIsReadBackByItsAgents) {
     setup.tls = false;
     setup.port_base = 4'000;
     ASSERT_EQ(why(set(setup.choices, "probe_period=321ms")), "");
-    ASSERT_TRUE(machine::write_setup(dir / "setup.json", setup));
+    std::ofstream(dir / "setup.json") << setup_text(setup);
     const auto read = machine::read_setup(dir / "setup.json");
     ASSERT_TRUE(read && *read);
     EXPECT_EQ((*read)->choices, setup.choices);

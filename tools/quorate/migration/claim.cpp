@@ -18,12 +18,11 @@ using ClaimOrNone = std::optional<MigrationClaim>;
 // By compare-and-swap, so `change` gets the newest claim.
 Result<void> change_claim(const machine::Layout& layout,
                           const std::function<Result<ClaimOrNone>(const ClaimOrNone&)>& change) {
-    return servers::change_shared_files(layout, [&](const machine::Layout& shared) -> Result<void> {
-        const migration::MigrationFiles files(shared.cluster());
-        const ClaimOrNone now = QUORATE_TRY(files.read_claim());
-        const ClaimOrNone next = QUORATE_TRY(change(now));
-        return files.write_claim(next);
-    });
+    const auto edit = [&](machine::SharedConfig& config, const auto&) -> Result<void> {
+        config.migration = QUORATE_TRY(change(config.migration));
+        return {};
+    };
+    return servers::change_shared_config(servers::through_server(layout), edit);
 }
 
 Result<MigrationClaim> own_claim(const machine::Layout& layout,

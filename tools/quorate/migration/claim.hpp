@@ -1,5 +1,5 @@
 // A migration into servers is kept by one of them: that one has the plan, the source's credentials
-// and the process. Its claim is a shared file. So no second migration begins, every server knows of
+// and the process. Its claim is in the SharedConfig. So no second migration begins, every server knows of
 // this one, and another can end it when its keeper is lost.
 #pragma once
 

@@ -217,13 +217,17 @@ ServerRemote::ServerRemote(const machine::Layout& layout)
             std::make_unique<servers::DoorClient>(layout, local_.self.replica, replica);
 }
 
-Result<void> ServerRemote::change_shared_files(const machine::FileChange& change) const {
+Result<void> ServerRemote::change_config(const machine::ConfigChange& change) const {
     if (layout().is_of_up() && !check_running()) {
         auto stopped = QUORATE_TRY(servers::StoppedServers::open(layout()));
-        return servers::change_shared_files(layout(), change, stopped.asker());
+        return servers::change_shared_config(stopped.asker(), change);
     }
     QUORATE_TRY(check_running());
-    return servers::change_shared_files(layout(), change);
+    return servers::change_shared_config(servers::through_server(layout()), change);
+}
+
+machine::ChangeConfig ServerRemote::config_changer() const {
+    return std::bind_front(&ServerRemote::change_config, this);
 }
 
 std::string ServerRemote::command_to_check_store(const std::string& store) const {

@@ -4,6 +4,7 @@
 
 #include <map>
 
+#include "adapters/places/machine/shared_config.hpp"
 #include "adapters/servers/calls.hpp"
 #include "adapters/servers/local_files.hpp"
 #include "tools/quorate/places/local.hpp"
@@ -20,7 +21,8 @@ class ServerRemote final : public LocalRemote {
     std::string command_to_check_store(const std::string& store) const override;
     std::vector<AgentStatus> ask_agents();  // those that answer
     // Needs a majority of the servers. Under `quorate up` they may be stopped.
-    Result<void> change_shared_files(const machine::FileChange& change) const;
+    Result<void> change_config(const machine::ConfigChange& change) const;
+    machine::ChangeConfig config_changer() const;  // must not outlive this object
 
     std::string name() const override { return layout().home(); }
     agent::Prompt prompt() const override;

@@ -1,7 +1,7 @@
 // ServerRemote::ca_store(): the CA is among the files that the servers share.
 #include "adapters/pki/clients.hpp"
 #include "adapters/pki/pki.hpp"
-#include "adapters/places/machine/generations.hpp"
+#include "adapters/places/machine/starting_config.hpp"
 #include "tools/quorate/places/server.hpp"
 #include "tools/quorate/places/server_rollout.hpp"
 #include "tools/quorate/remote/certificates.hpp"
@@ -21,9 +21,7 @@ class CaDirectory final : public CaStore {
         return *found;
     }
     Result<void> advance(pki::RolloutPoint point, OperationId rollout) override {
-        QUORATE_TRY(remote_.change_shared_files([&](const machine::Layout& files) {
-            return pki::advance_ca(point, rollout, files.pki());
-        }));
+        QUORATE_TRY(machine::advance_ca(remote_.config_changer(), point, rollout));
         update_clients();
         return {};
     }

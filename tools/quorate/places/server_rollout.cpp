@@ -3,6 +3,7 @@
 #include <iostream>
 
 #include "adapters/agent/etcd_start.hpp"
+#include "adapters/clock/clock.hpp"
 #include "adapters/machine/desired.hpp"
 #include "adapters/places/machine/starting_config.hpp"
 #include "core/base/limits.hpp"
@@ -38,8 +39,6 @@ Result<void> roll_out(ServerRemote& target, const RolloutRequest& request, Span 
             return refuse_beside(target, *running);
         return watch_operation(target, running->id, timeout);
     }
-    const machine::ChangeSharedFiles change_files =
-        std::bind_front(&ServerRemote::change_shared_files, &target);
     if (runs_no_replica(layout)) {
         QUORATE_TRY(change_without_restart(target, request.change));
         std::cout << request.title << ": done; no replica runs, so none was restarted" << std::endl;
@@ -47,21 +46,24 @@ Result<void> roll_out(ServerRemote& target, const RolloutRequest& request, Span 
     }
     if (desired_replicas_in(layout).value_or(3) < 3)
         warn("with fewer than 3 replicas, the cluster does not serve while a replica restarts");
-    QUORATE_TRY(change_files([&](const machine::Layout& files) {
-        return write_generation(files, request.id, request.change);
+    QUORATE_TRY(target.change_config([&](machine::SharedConfig& config, const auto&) {
+        config.generations[request.id] = {request.change, clock::wall()};
+        return Result<void>();
     }));
     const Result<void> done = run_operation(target, operation, timeout);
     if (done || done.error().cause != FailureCause::refusal) return done;
     const auto refusal = printed_now(done.error());
     if (unfinished_rollout(layout).value_or(Operation()).id != request.id)
-        discard_generation(change_files, request.id);
+        machine::discard_generation(target.config_changer(), request.id);
     return refusal;
 }
 
 Result<void> change_without_restart(const ServerRemote& target,
                                     const machine::SetupChange& change) {
-    return target.change_shared_files(
-        [&](const machine::Layout& files) { return change_kept_setup(files, change); });
+    return target.change_config([&](machine::SharedConfig& config, const auto&) -> Result<void> {
+        config.setup = QUORATE_TRY(with_change(config.setup, change));
+        return {};
+    });
 }
 
 bool runs_no_replica(const machine::Layout& layout) {

@@ -28,7 +28,7 @@ class CaStore {
     virtual ~CaStore() = default;
 
     virtual Result<pki::Ca> read() = 0;
-    // As pki::advance_ca().
+    // Takes the step of pki::ca_at().
     virtual Result<void> advance(pki::RolloutPoint point, OperationId rollout) = 0;
 
     // Some etcd runs with TLS, or is about to.

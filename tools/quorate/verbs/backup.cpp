@@ -131,8 +131,10 @@ Result<void> change_backup(const BackupArguments& arguments, const machine::Back
     const std::string folder = without_file_scheme(store);
     if (auto open = check_service_can_write(layout, folder); !open && plan->settings.enabled)
         return open;
-    QUORATE_TRY(ServerRemote(layout).change_shared_files(
-        [&](const machine::Layout& files) { return save_backup(files, *plan); }));
+    QUORATE_TRY(ServerRemote(layout).change_config([&](machine::SharedConfig& config, const auto&) {
+        save_backup(config, *plan);
+        return Result<void>();
+    }));
     if (!layout.is_of_up() && plan->is_other_store && folder.starts_with('/'))
         warn(
             "the server that leads writes the backup, so every server must have the same disk at " +

@@ -47,8 +47,10 @@ Result<void> rotate_token(const TokenArguments& arguments) {
     const machine::Layout layout = home_at(arguments.dir);
     const auto token = QUORATE_TRY(as_input(next_token(arguments, layout)));
     const ServerRemote target(layout);
-    QUORATE_TRY(from_cluster(target.change_shared_files(
-        [&](const machine::Layout& files) { return replace_file(files.token(), token.text); })));
+    QUORATE_TRY(from_cluster(target.change_config([&](machine::SharedConfig& config, const auto&) {
+        config.token = token.text;
+        return Result<void>();
+    })));
     std::cout << "the new token is in " << layout.token().string()
               << " on every server; no earlier token admits a machine any more" << std::endl;
     return {};

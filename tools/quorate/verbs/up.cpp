@@ -12,6 +12,7 @@
 #include "adapters/places/machine/beginning.hpp"
 #include "adapters/places/machine/generations.hpp"
 #include "adapters/places/server/directory.hpp"
+#include "adapters/places/server/joining.hpp"
 #include "adapters/places/server/loopback.hpp"
 #include "adapters/places/server/server_place.hpp"
 #include "adapters/process/recorded_process.hpp"
@@ -30,12 +31,12 @@ namespace {
 
 // The cluster of 0 replicas has a server too, which keeps its settings.
 Result<void> found(const UpArguments& arguments, const UpPlan& plan) {
-    const auto first_files = [&](const machine::Layout& files) -> Result<void> {
-        if (!arguments.from.place.empty()) QUORATE_TRY(announce_beginning(files));
-        return save_backup(files, plan.backup);
+    machine::SharedConfig config = QUORATE_TRY(servers::first_config({}, {}, plan.setup));
+    save_backup(config, plan.backup);
+    const auto first_files = [&](const machine::Layout& files) {
+        return arguments.from.place.empty() ? Result<void>() : announce_beginning(files);
     };
-    return servers::found_on_loopback(plan.layout, plan.setup, std::max(plan.replicas, 1U),
-                                      first_files);
+    return servers::found_on_loopback(plan.layout, config, std::max(plan.replicas, 1U), first_files);
 }
 
 // Without a majority the servers start all the same, and quorate status has the next step.
@@ -50,11 +51,11 @@ Result<void> scale_stopped_servers(const UpPlan& plan) {
 Result<void> change_settings_of_stopped_servers(const UpPlan& plan) {
     if (plan.setup == plan.before && !plan.backup.is_changed) return {};
     auto stopped = QUORATE_TRY(servers::StoppedServers::open(plan.layout));
-    const auto write_settings = [&](const machine::Layout& files) -> Result<void> {
-        QUORATE_TRY(save_backup(files, plan.backup));
-        return write_setup(files.setup(), plan.setup);
-    };
-    const auto changed = servers::change_shared_files(plan.layout, write_settings, stopped.asker());
+    const auto changed = servers::change_shared_config(stopped.asker(), [&](machine::SharedConfig& config, const auto&) {
+        save_backup(config, plan.backup);
+        config.setup = plan.setup;
+        return Result<void>();
+    });
     if (changed) return {};
     return failure_of(FailureCause::refusal,
                       "the settings cannot change (" + text_of(changed.error()) +

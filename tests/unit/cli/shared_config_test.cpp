@@ -1,0 +1,77 @@
+// What servers share, as a value, as texts and as the copies in a directory.
+#include "adapters/places/machine/shared_config.hpp"
+
+#include <gtest/gtest.h>
+
+#include "adapters/base/files.hpp"
+#include "tests/support/temp_dir.hpp"
+
+namespace quorate::machine {
+namespace {
+
+SharedConfig config_with_every_part() {
+    SharedConfig config;
+    config.setup.etcd = "/usr/bin/etcd";
+    config.setup.etcd_of[1] = "/new/etcd";
+    config.ca = pki::trust_next(pki::make_ca().value()).value();
+    config.name = "name";
+    config.token = "token";
+    config.tls_names = "etcd.example\n";
+    config.signing_key = "key";
+    config.backup = agent::BackupSettings{.enabled = true, .store = "s3://backups"};
+    config.credentials = {{"AWS_SECRET_ACCESS_KEY", "secret"}};
+    config.generations[OperationId{7}] = {{"/etcd", Ordinal{2}, {{"quota", ""}}, {"quota"}},
+                                          Instant{5}};
+    config.adopted = {{"a", "https://a:2380", "https://a:2379"}};
+    config.migration.emplace().server = "b";
+    return config;
+}
+
+TEST(SharedConfig, ComesBackFromItsTexts) {
+    const SharedConfig config = config_with_every_part();
+    EXPECT_TRUE(config_in(texts_of(config)).value() == config);
+}
+
+TEST(SharedConfig, AChangeKeepsWhatOnlyANewerReleaseKnows) {
+    SharedTexts texts = texts_of(config_with_every_part());
+    texts["cluster/of-a-newer-release"] = "text";
+    texts.at("backup/settings.json").insert(1, R"("newer": true,)");
+    const auto change = [](SharedConfig& config, const auto&) {
+        config.token = "another";
+        config.migration.reset();
+        return Result<void>();
+    };
+    const SharedTexts changed = changed_texts(texts, change, std::nullopt).value();
+    texts.at("cluster/token") = "another";
+    ASSERT_EQ(texts.erase("cluster/migration-claim.json"), 1U);
+    EXPECT_EQ(changed, texts);
+}
+
+TEST(SharedConfig, NoNameLeadsOutOfItsPlace) {
+    const test::TempDir dir;
+    const Layout layout(dir / "server");
+    SharedTexts texts = texts_of(config_with_every_part());
+    for (const char* name : {"../outside", "backup/credentials/../../../outside",
+                             "cluster/generations/../change.json", "cluster/server.json"})
+        texts[name] = "planted";
+    ASSERT_TRUE(copy_texts(texts, layout, ""));
+    EXPECT_FALSE(present(dir / "outside"));
+    EXPECT_FALSE(present(layout.cluster() / "change.json"));
+    EXPECT_FALSE(present(layout.server()));
+}
+
+TEST(SharedConfig, TheCopyOfAPartGoesWithIt) {
+    const test::TempDir dir;
+    const Layout layout(dir.path());
+    SharedConfig config = config_with_every_part();
+    ASSERT_TRUE(copy_texts(texts_of(config), layout, ""));
+    ASSERT_TRUE(read_generation(layout, OperationId{7}));
+    config.generations.clear();
+    config.credentials.clear();
+    ASSERT_TRUE(copy_texts(texts_of(config), layout, ""));
+    EXPECT_TRUE(std::filesystem::is_empty(layout.generations()));
+    EXPECT_TRUE(std::filesystem::is_empty(dir / "backup/credentials"));
+}
+
+}  // namespace
+}  // namespace quorate::machine
