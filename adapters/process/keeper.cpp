@@ -50,6 +50,7 @@ void Keeper::allow_start(bool allowed) {
 }
 
 void Keeper::start() {
+    hooks_.before_start();
     Spec spec;
     spec.program = program_.program;
     spec.arguments = program_.arguments;
@@ -61,7 +62,10 @@ void Keeper::start() {
     auto child =
         Child::spawn(loop_, std::move(spec), [this](const ChildExit& exit) { ended(exit); });
     started_at_ = clock::since_boot();
-    if (!child) return fail(child.error().where + ": " + child.error().what);
+    if (!child) {
+        const std::string why = child.error().where + ": " + child.error().what;
+        return hooks_.starts_again({ExitClass::unknown, 1, 0, why}) ? fail(why) : hooks_.warn(why);
+    }
     child_ = std::move(*child);
     hooks_.note(program_.name + ": started, pid " + std::to_string(child_->pid()));
     hooks_.changed();
@@ -72,6 +76,7 @@ void Keeper::ended(const ChildExit& exit) {
     const bool has_succeeded = program_.may_exit && exit.signal == 0 && exit.status == 0;
     kill_timer_.cancel();
     child_.reset();
+    if (!stopping_ && !hooks_.starts_again(exit)) return;
     if (!std::exchange(stopping_, false) && !has_succeeded)
         return fail("exited unexpectedly, " + how);
     hooks_.note(program_.name + ": stopped, " + how);

@@ -1,6 +1,7 @@
 // Keeps one child running: it starts the child again after an exit, with a back-off, and stops it
 // with SIGTERM and then SIGKILL. An agent keeps its backup and its control plane with this, a
-// server its agent and its migration, and `quorate up` its servers.
+// server its agent and its migration, `quorate up` its servers, and the first process of a pod
+// its agent.
 #pragma once
 
 #include <csignal>
@@ -40,6 +41,10 @@ class Keeper {
         std::function<void(const std::string& line)> note = [](const std::string&) {};
         // running() or exits() has changed. Called before the next start is decided.
         std::function<void()> changed = [] {};
+        std::function<void()> before_start = [] {};
+        // The child has ended without stop(), or could not be started, which counts as status 1.
+        // False: there is no failure and no back-off, and only allow_start() starts it again.
+        std::function<bool(const ChildExit&)> starts_again = [](const ChildExit&) { return true; };
     };
 
     Keeper(Loop& loop, KeptProgram program, Hooks hooks);  // starts no process

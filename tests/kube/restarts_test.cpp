@@ -2,6 +2,7 @@
 #include <csignal>
 #include <fstream>
 #include <memory>
+#include <regex>
 
 #include "tests/kube/support/lifecycle.hpp"
 
@@ -88,7 +89,9 @@ TEST_F(Restarts, EtcdStaysInTheServiceWhileNoAgentCanStartAndEndsWithItsPod) {
     kill_agent(1);
     // By then three readiness probes have met no agent.
     cluster().await("six failed agents", [&] {
-        return cluster().logs(1).find("starts again in 6400 ms") != std::string::npos;
+        // The sixth back-off is 6.4 s, give or take a quarter; the fifth is at most 4 s.
+        return std::regex_search(cluster().logs(1),
+                                 std::regex(R"(the agent: .*; restarting in (4\.[89]|[5-8]\.\d) s)"));
     });
     EXPECT_TRUE(cluster().pod_is_ready(1));
     EXPECT_EQ(etcds(), before);

@@ -18,9 +18,9 @@
 #include "adapters/places/pod/adoption.hpp"
 #include "adapters/places/pod/identity.hpp"
 #include "adapters/process/child.hpp"
+#include "adapters/process/keeper.hpp"
 #include "adapters/process/output_spool.hpp"
 #include "adapters/status/pages.hpp"
-#include "core/rules/backoff.hpp"
 
 namespace quorate::pod {
 namespace {
@@ -37,20 +37,22 @@ class FirstProcess {
     FirstProcess(const ContainerSpec& spec, Warn warn)
         : spec_(spec),
           warn_(std::move(warn)),
-          socket_(spec.paths.socket.parent_path() / "pages.sock") {}
+          socket_(spec.paths.socket.parent_path() / "pages.sock"),
+          agent_(loop_, agent_program(),
+                 {.warn = warn_,
+                  .before_start = [this] { before_start(); },
+                  .starts_again = [this](const ChildExit& exit) { return agent_ended(exit); }}) {}
 
     int run() {
         ::prctl(PR_SET_CHILD_SUBREAPER, 1);  // for pods that share their process namespace
         signals_.listen([this](int number) { on_signal(number); });
-        start_agent();
+        agent_.allow_start(true);
         tick();
         loop_.run();
         return exit_code_;
     }
 
   private:
-    static constexpr Span backoff_min = milliseconds(200);
-    static constexpr Span backoff_max = seconds(10);
     static constexpr Span ran_well = seconds(10);  // so long a life resets the back-off
     // So many deaths by a signal in a row do not end a container in which no etcd runs. The kubelet
     // may wait five minutes before it starts a container again, and a restore would wait with it.
@@ -64,48 +66,52 @@ class FirstProcess {
     static constexpr Span last_start_limit = seconds(10);
 
     bool etcd_runs() const { return process::running_process(spec_.paths.etcd_pid).has_value(); }
-    bool agent_has_started() const { return agent_ && present(socket_); }
+    bool agent_has_started() const { return agent_.running() && present(socket_); }
 
     int code_after(const Failure& failure) const {
         warn_(text_of(failure));
         return static_cast<int>(Exit::failed);
     }
 
-    void start_agent() {
-        restart_timer_.cancel();
+    process::KeptProgram agent_program() const {
+        process::KeptProgram agent{"the agent", own_program(), spec_.agent_arguments,
+                                   whole_environment()};
+        agent.environment.push_back(std::string(pages_variable) + "=unix:" + socket_.string());
+        agent.backoff = {milliseconds(200), ran_well};
+        agent.may_exit = true;
+        return agent;
+    }
+
+    void before_start() {
         ::unlink(socket_.c_str());
-        process::Spec spec;
-        spec.program = own_program();
-        spec.arguments = spec_.agent_arguments;
-        spec.environment = whole_environment();
-        spec.environment.push_back(std::string(pages_variable) + "=unix:" + socket_.string());
-        spec.output = process::Output::inherited;
         started_at_ = clock::since_boot();
         silent_since_.reset();
         agent_got_sigterm_ = false;
-        auto agent = process::Child::spawn(loop_, std::move(spec), [this](const ChildExit& exit) {
-            const bool by_our_signal = is_ending_ && exit.signal == SIGTERM;
-            agent_ended(exit.signal == 0 || by_our_signal ? exit.status : 128 + exit.signal);
-        });
-        if (!agent) return agent_ended(code_after(agent.error()));
-        agent_ = std::move(*agent);
     }
 
-    void agent_ended(int code) {
-        const bool ended_in_order = code == 0 && agent_got_sigterm_ && agent_has_started();
-        if (agent_ && clock::since_boot() >= started_at_ + ran_well && agent_has_started())
+    // True: the keeper starts the next agent as usual.
+    bool agent_ended(const ChildExit& exit) {
+        const bool by_our_signal = is_ending_ && exit.signal == SIGTERM;
+        const int code = exit.signal == 0 || by_our_signal ? exit.status : 128 + exit.signal;
+        const bool had_started = present(socket_);
+        const bool ended_in_order = code == 0 && agent_got_sigterm_ && had_started;
+        if (had_started && clock::since_boot() >= started_at_ + ran_well)
             failures_ = last_agents_ = 0;
-        agent_.reset();
         reap_orphans();
         const bool kubelet_must_know = code != 0 && (code < 128 || failures_ >= kills_hidden_max);
-        if (ended_in_order || (!etcd_runs() && (is_ending_ || kubelet_must_know))) return end(code);
-        if (is_ending_) return ++last_agents_ <= last_agents_max ? start_agent() : stop_etcd();
-        if (code == 0) return start_agent();
-        const Span wait = backoff({backoff_min, backoff_max}, ++failures_);
-        warn_("the agent exited with code " + std::to_string(code) +
-              (etcd_runs() ? "; etcd keeps running, and the agent" : ", and") +
-              " starts again in " + std::to_string(wait.us / 1000) + " ms");
-        restart_timer_.set(wait, [this] { start_agent(); });
+        if (code != 0) ++failures_;
+        if (ended_in_order || (!etcd_runs() && (is_ending_ || kubelet_must_know)))
+            end(code);
+        else if (is_ending_)
+            let_next_agent_stop_etcd();
+        else
+            return true;
+        return false;
+    }
+
+    void let_next_agent_stop_etcd() {
+        if (++last_agents_ > last_agents_max) return stop_etcd();
+        agent_.stop([this] { agent_.allow_start(true); });  // ends a back-off
     }
 
     void stop_etcd() {
@@ -123,23 +129,21 @@ class FirstProcess {
     void on_signal(int number) {
         if (number == SIGCHLD) return reap_orphans();
         if (number != SIGTERM && number != SIGINT) {
-            if (agent_has_started()) signal_agent(number);
+            if (agent_has_started()) agent_.signal(number);
             return;
         }
         is_ending_ = true;
-        if (!agent_) return agent_ended(0);
+        if (!agent_.running()) return etcd_runs() ? let_next_agent_stop_etcd() : end(0);
         agent_got_sigterm_ = true;
-        signal_agent(number);
+        agent_.signal(number);
     }
-
-    void signal_agent(int number) { static_cast<void>(agent_->signal(number).has_value()); }
 
     // The exit status of the agent is left to its Child.
     void reap_orphans() {
         for (;;) {
             siginfo_t ended{};
             if (::waitid(P_ALL, 0, &ended, WEXITED | WNOHANG | WNOWAIT) != 0) return;
-            if (ended.si_pid == 0 || (agent_ && ended.si_pid == agent_->pid())) return;
+            if (ended.si_pid == 0 || ended.si_pid == agent_.pid()) return;
             ::waitpid(ended.si_pid, nullptr, 0);
         }
     }
@@ -152,13 +156,13 @@ class FirstProcess {
         if (!has_started && etcd_runs())
             process::move_output_to_log(spec_.paths.etcd_pid, spec_.paths.etcd_log);
         // An agent that gets SIGTERM while it starts ends at once, without stopping etcd.
-        if (is_ending_ && agent_ && (has_started || now >= started_at_ + last_start_limit) &&
+        if (is_ending_ && agent_.running() && (has_started || now >= started_at_ + last_start_limit) &&
             !std::exchange(agent_got_sigterm_, true))
-            signal_agent(SIGTERM);
-        if (agent_ && silent_since_ && now >= *silent_since_ + hung_after) {
+            agent_.signal(SIGTERM);
+        if (agent_.running() && silent_since_ && now >= *silent_since_ + hung_after) {
             warn_("the agent has not answered for a minute; killing it");
             silent_since_.reset();
-            signal_agent(SIGKILL);
+            agent_.signal(SIGKILL);
         }
         tick_timer_.set(server_ && !is_ending_ ? seconds(1) : milliseconds(100),
                         [this] { tick(); });
@@ -218,9 +222,8 @@ class FirstProcess {
     const std::filesystem::path socket_;  // of the agent's pages
     Loop loop_;
     Signals signals_{loop_, {SIGCHLD, SIGTERM, SIGINT, SIGHUP, SIGUSR1, SIGUSR2}};
-    Timer restart_timer_{loop_};
     Timer tick_timer_{loop_};
-    std::unique_ptr<process::Child> agent_;
+    process::Keeper agent_;
     std::unique_ptr<http::Server> server_;
     http::Client agent_client_;
     Instant started_at_;
