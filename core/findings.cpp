@@ -316,7 +316,10 @@ std::optional<Finding> of_member(const State& state, MemberId id, const MemberSt
 std::optional<Finding> of_space(const State& state) {
     const SpaceState& space = state.space;
     const auto full = [&](std::string doing) {
-        return work({}, space.since, database_is_full, std::move(doing));
+        Finding finding = work({}, space.since, "the database is full, and etcd refuses writes",
+                               std::move(doing));
+        finding.frees_space = true;
+        return finding;
     };
     const MemberStatus own = last_answer(state.facts, state.facts.settings.self);
     if (own.alarm_nospace && own.storage && own.storage->disk_free &&

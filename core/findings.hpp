@@ -12,9 +12,6 @@
 
 namespace quorate {
 
-// Finding::what while the NOSPACE alarm stands and the agents are freeing space.
-inline constexpr const char* database_is_full = "the database is full, and etcd refuses writes";
-
 // From symptoms to causes: the step of a later topic is the one to take first.
 enum class Topic : std::uint8_t {
     work,      // long work that goes as it should
@@ -40,6 +37,8 @@ struct Finding {
     std::string unready = {};
     // etcd has just denied a read that went through a quorum, so it serves its other clients.
     bool serves_clients = false;
+    // The NOSPACE alarm stands, and the agents are freeing space.
+    bool frees_space = false;
     bool operator==(const Finding&) const = default;
 };
 

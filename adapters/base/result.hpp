@@ -26,6 +26,7 @@ enum class FailureCause {
     cancelled,      // a person has cancelled the operation
     findings,       // a check has found something
     full_disk,      // a disk of this machine has no room
+    volume,         // the volume of one replica cannot be written or read
     needs_consent,  // a person must accept a loss first
     needs_key,      // an encrypted backup cannot be read without its private key
     too_early,      // the same request may succeed after a wait that has not ended

@@ -82,10 +82,9 @@ void judge_replica(const ClusterStatus& status, const MemberReport& member, Chec
 Checkup judge(const ClusterStatus& status) {
     Checkup result;
     for (const quorate::Finding& problem : status.problems) {
-        const bool is_full = problem.what == database_is_full;
-        if (problem.topic == Topic::work && !is_full) continue;
+        if (problem.topic == Topic::work && !problem.frees_space) continue;
         const std::string step = spell(status.prompt, problem.next_step);
-        result.findings.push_back({is_full ? "alarm" : check_of(problem.topic), problem.what,
+        result.findings.push_back({problem.frees_space ? "alarm" : check_of(problem.topic), problem.what,
                                    step.empty() ? "watch " + command(status, "status") : step});
     }
     for (const MemberReport& member : status.members)

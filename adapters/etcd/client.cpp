@@ -328,6 +328,15 @@ Answer<Done> Client::downgrade(DowngradeAction action, Version target, Span dead
     return done(call(*wire_->link, methods::downgrade, request, deadline_after(deadline)));
 }
 
+// etcd has no call for this. It shows in the refusal of a downgrade that would otherwise be valid.
+bool Client::is_downgrading_to(Version target, Span deadline) {
+    const auto answer = downgrade(DowngradeAction::validate, target, deadline);
+    const auto* refusal = std::get_if<Refused>(&answer);
+    const auto* unclear = std::get_if<Unknown>(&answer);
+    const std::string text = refusal ? refusal->text : unclear ? unclear->text : "";
+    return text.ends_with("has a downgrade job in progress");
+}
+
 // For the revision of a compaction a member refuses, or answers with the hash that it made then, of
 // what was there before. "Now" is revision 0, for which there is such an answer as well once a
 // store was compacted to 0. An answer of this kind names an older compact revision.

@@ -119,6 +119,8 @@ class Client {
     // From etcd 3.5. The only valid target is the minor release before the cluster version
     // (docs/etcd-facts.md#downgrades).
     Answer<Done> downgrade(DowngradeAction action, Version target, Span deadline);
+    // True only if the member says so, and then `target` is the one of that downgrade.
+    bool is_downgrading_to(Version target, Span deadline);
 
     // HashKV: the hash of what the member holds at a revision; 0: now. The client port answers on
     // voters only. A revision that was compacted and is not the newest has no hash, or the hash of

@@ -71,6 +71,10 @@ std::string reply_with(const Failure& failure) {
                         {"where", failure.where}}}});
 }
 
+Failure failure_in_reply(const std::string& reply) {
+    return failure_in(parse_json(reply, reply_size_max));
+}
+
 Failure reply_is_too_large() {
     return {
         FailureKind::refused,

@@ -38,6 +38,7 @@ template <class Asked>
 Result<typename Asked::Answer> ask(Line& line, const Asked& question);
 
 std::string reply_with(const Failure& failure);
+Failure failure_in_reply(const std::string& reply);
 Failure reply_is_too_large();
 
 }  // namespace quorate::questions

@@ -24,6 +24,7 @@ Result<void> check_consent(const std::vector<Loss>& losses, const Consent& conse
 }
 
 Failure with_chart_value(Failure failure, const std::string& value) {
+    if (failure.cause != FailureCause::needs_consent) return failure;
     if (const std::size_t at = failure.what.rfind(by_option); at != std::string::npos)
         failure.what.replace(at, by_option.size(), "set " + value + " to ");
     return failure;

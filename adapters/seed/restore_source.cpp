@@ -408,7 +408,7 @@ Result<Bytes> check_source(const RestoreSource& source, const Warn& warn) {
 Result<std::string> stage_source(const Staging& staging, const disk::Volume& volume,
                                  const RestoreSource& source, Revision served, const Warn& warn) {
     const auto fetched = fetch_source(source, staging.snapshot(), warn, staging.changes());
-    if (!fetched) return tl::unexpected(with_advice(fetched.error(), volume));
+    if (!fetched) return tl::unexpected(fetched.error());
     const AuthStep step =
         QUORATE_TRY(staging.commit({volume, source.quota, source.tls, source.is_adopted},
                                    {.title = without_secrets(source.place),

@@ -116,9 +116,8 @@ Result<Staging> Staging::begin_upload(const disk::Volume& volume, OperationId id
     for (const std::string& name : QUORATE_TRY(names_in(uploads)))
         if (const auto unused = machine::FileLock::attempt(uploads / name))
             QUORATE_TRY(remove_tree(uploads / name));
-    auto staging = begin_in(uploads / folder_name(id));
-    if (!staging) return tl::unexpected(with_advice(staging.error(), volume));
-    staging->folder_->stays = false;
+    Staging staging = QUORATE_TRY(begin_in(uploads / folder_name(id)));
+    staging.folder_->stays = false;
     return staging;
 }
 
@@ -183,9 +182,8 @@ Result<AuthStep> check_source(const Seed& seed, const StagedSource& source,
     for (const Loss& loss : losses_of(auth))
         losses.push_back(loss);
     QUORATE_TRY(check_consent(losses, source.facts.accepted_losses, source.facts.title));
-    const auto fits = source.facts.keeps_revisions ? check_fits(seed, source.snapshot)
-                                                   : check_size(seed, source.snapshot);
-    if (!fits) return tl::unexpected(with_advice(fits.error(), seed.volume));
+    QUORATE_TRY(source.facts.keeps_revisions ? check_fits(seed, source.snapshot)
+                                             : check_size(seed, source.snapshot));
     return auth_step(auth);
 }
 
@@ -217,11 +215,17 @@ std::string admission_in_words() {
 }
 
 Failure with_advice(Failure failure, const disk::Volume& volume) {
-    constexpr std::string_view advice =
-        ", for example by deleting set-aside data; see quorate set-aside list";
-    if (failure.cause != FailureCause::full_disk || failure.what.ends_with(advice)) return failure;
-    if (const auto kept = disk::kept_data(volume); kept && !kept->empty()) failure.what += advice;
+    if (failure.cause != FailureCause::full_disk) return failure;
+    if (const auto kept = disk::kept_data(volume); kept && !kept->empty())
+        failure.what += ", for example by deleting set-aside data; see quorate set-aside list";
     return failure;
+}
+
+Failure as_failure_of_upload(Failure failure, const disk::Volume& volume) {
+    if (failure.cause == FailureCause::other &&
+        failure.where.starts_with(uploads_folder(volume).native()))
+        failure.cause = FailureCause::volume;
+    return with_advice(std::move(failure), volume);
 }
 
 }  // namespace quorate::agent

@@ -95,7 +95,9 @@ Result<AuthFacts> auth_facts_at(const Seed& seed, const std::filesystem::path& s
 // For the plan and the log of a restore that takes AuthStep::admit_agents; without a line end.
 std::string admission_in_words();
 
-// For a full volume, adds what can be deleted.
+// For a full volume, adds what can be deleted. Call it once for a failure.
 Failure with_advice(Failure failure, const disk::Volume& volume);
+// The same for any failure of an upload. One of a file in uploads_folder() gets the cause `volume`.
+Failure as_failure_of_upload(Failure failure, const disk::Volume& volume);
 
 }  // namespace quorate::agent

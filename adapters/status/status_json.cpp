@@ -88,6 +88,7 @@ struct JsonFields<Finding> {
         field("since_us", x.since);
         field("what", x.what);
         field("doing", x.doing);
+        field("frees_space", x.frees_space);
         JsonFields<NextStep>::of(field, x.next_step);
     }
 };

@@ -32,6 +32,7 @@ Exit exit_of(FailureCause cause) {
             return Exit::findings;
         case FailureCause::other:
         case FailureCause::full_disk:
+        case FailureCause::volume:
         case FailureCause::too_large:
         case FailureCause::unsupported:
             break;

@@ -31,6 +31,7 @@ TEST(ExitCode, OfEachCauseIsTheDocumentedOne) {
     const std::map<FailureCause, std::string> meanings = {
         {FailureCause::other, "the operation failed"},
         {FailureCause::full_disk, "the operation failed"},
+        {FailureCause::volume, "the operation failed"},
         {FailureCause::too_large, "the operation failed"},
         {FailureCause::unsupported, "the operation failed"},
         {FailureCause::input, "invalid input"},

@@ -86,16 +86,11 @@ class KubectlRestores final : public Restores {
                              backup::to_json(plan.source.ancestry)};
         if (const Consent& consent = plan.source.accepted_losses; !consent.empty())
             words.insert(words.end(), {"--accept-loss", words_of(consent)});
-        const auto sent =
-            cluster_.send(cluster_.pod(place.seed), words, packed.path(), upload_deadline);
-        if (sent) return {};
-        // The pod's line begins with a path there; a full disk is known by the words after it.
-        Failure failure = sent.error();
-        if (const auto at = failure.what.find("no space left on "); at != std::string::npos)
-            failure = {FailureKind::unavailable, failure.what.substr(at), failure.where,
-                       FailureCause::full_disk};
-        // `restore receive` refuses nothing else.
-        if (failure.cause == FailureCause::refusal) failure.cause = FailureCause::needs_consent;
+        const auto pod = cluster_.pod(place.seed);
+        const auto reply = QUORATE_TRY(cluster_.send(pod, words, packed.path(), upload_deadline));
+        if (reply.empty()) return {};
+        Failure failure = questions::failure_in_reply(reply);
+        failure.where = pod.name;  // instead of a path inside of it
         return tl::unexpected(failure);
     }
 

@@ -99,9 +99,11 @@ class ServerRestores final : public Restores {
         Source source = QUORATE_TRY(source_for(layout_, setup_, plan.source));
         source.quota = place.quota;
         const disk::Volume volume{layout_.replica(place.seed)};
-        const agent::Staging staging = QUORATE_TRY(agent::Staging::begin_upload(volume, id));
-        QUORATE_TRY(stage_source(staging, volume, source, plan.served, warn));
-        return {};
+        const auto staging = agent::Staging::begin_upload(volume, id);
+        const auto staged = staging ? stage_source(*staging, volume, source, plan.served, warn)
+                                    : tl::unexpected(staging.error());
+        if (staged) return {};
+        return tl::unexpected(agent::as_failure_of_upload(staged.error(), volume));
     }
 
   private:

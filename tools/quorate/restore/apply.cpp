@@ -7,6 +7,7 @@
 
 #include "adapters/seed/consent.hpp"
 #include "adapters/status/merge.hpp"
+#include "core/base/mix.hpp"
 #include "tools/cli/replica_names.hpp"
 #include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/remote/last_words.hpp"
@@ -19,8 +20,12 @@ namespace {
 // Agents that have just been started, or restarted, answer within this time.
 constexpr Span seed_patience = seconds(30);
 
-// The title shows a repeated command which plan the record's operation belongs to.
-std::string title_suffix(const std::string& token) { return " (plan " + token + ")"; }
+// The lower bits of a restore's id are a digest of its plan, so a repeated command finds its
+// operation in the record. The others are random: a plan can be applied again after an abort.
+OperationId id_for_plan(const std::string& token, OperationId random) {
+    constexpr std::uint64_t digest_mask = (std::uint64_t{1} << 40) - 1;
+    return {(random.value & ~digest_mask) | (mix_text(0, token) & digest_mask) | 1};
+}
 
 std::string restore_title(const RestorePlan& plan) {
     constexpr std::size_t name_max = 160;  // the whole title must fit limits::detail_max
@@ -28,7 +33,7 @@ std::string restore_title(const RestorePlan& plan) {
     // The end of a path says most. A byte from 0x80 to 0xbf continues a character of UTF-8.
     while (name.size() > name_max || (!name.empty() && (name.front() & 0xc0) == 0x80))
         name.remove_prefix(1);
-    return "restore of " + std::string(name) + title_suffix(plan.token);
+    return "restore of " + std::string(name) + " (plan " + plan.token + ")";
 }
 
 struct SeedCandidate {
@@ -68,11 +73,8 @@ Result<std::vector<SeedCandidate>> await_seed_candidates(Remote& target, const R
 }
 
 // Another replica may not have this problem. A source that cannot be used fails everywhere.
-bool is_fault_of_volume(const Failure& failure) {
-    const std::string uploads = agent::uploads_folder({}).filename();
-    return failure.cause == FailureCause::full_disk ||
-           (failure.cause != FailureCause::needs_consent &&
-            text_of(failure).find(uploads) != std::string::npos);
+bool is_fault_of_volume(FailureCause cause) {
+    return cause == FailureCause::full_disk || cause == FailureCause::volume;
 }
 
 // Returns the first replica that could take it.
@@ -85,7 +87,7 @@ Result<Ordinal> upload_to_seed(const Restores& restores, std::vector<SeedCandida
         std::cout << "copying the snapshot to " << with_names(named({one.place.seed})) << std::endl;
         const auto sent = restores.upload(one.place, id, plan);
         if (sent) return one.place.seed;
-        if (!is_fault_of_volume(sent.error()) || &one == &candidates.back())
+        if (!is_fault_of_volume(sent.error().cause) || &one == &candidates.back())
             return tl::unexpected(sent.error());
         std::cout << with_names(named({one.place.seed})) << " cannot take it: " << sent.error().what
                   << std::endl;
@@ -110,7 +112,7 @@ Result<bool> watch_or_refuse(Remote& target, const std::string& token, Span time
     // While no agent answers, the one that gets the request refuses it if need be.
     const auto last = last_operation(target).value_or(std::nullopt);
     if (!last) return false;
-    const bool is_this_plan = last->title.ends_with(title_suffix(token));
+    const bool is_this_plan = last->id == id_for_plan(token, last->id);
     if (is_this_plan && last->stage == OperationStage::done)
         return failure_of(
             FailureCause::refusal,
@@ -136,7 +138,7 @@ Result<void> apply_restore(Remote& target, const Restores& restores, const Resto
         std::cout << "the cluster has gone on to revision " << plan.served.value
                   << " since the plan was made; those writes are set aside as well" << std::endl;
     plan.served = std::max(plan.served, plan.highest_related);
-    const OperationId id = new_operation_id();
+    const OperationId id = id_for_plan(plan.token, new_operation_id());
     const auto seed = upload_to_seed(restores, candidates, id, plan);
     if (!seed) return unusable(seed.error());
     // The same command may have been typed in another terminal during the upload.

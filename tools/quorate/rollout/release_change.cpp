@@ -33,18 +33,12 @@ enum class DowngradeStage {
     lowered,
 };
 
-// Only the refusal of a downgrade that would otherwise be valid shows this. The cluster version is
-// that of the running release, or already the one before it.
+// The cluster version is that of the running release, or already the one before it.
 DowngradeStage downgrade_stage(Remote& target, Version running) {
     const auto member = target.member(MemberChoice::leader);
     if (!member) return DowngradeStage::none;
     const auto is_in_progress_at = [&](Version cluster_version) {
-        const auto answer = member->client->downgrade(
-            DowngradeAction::validate, minor_before(cluster_version), downgrade_deadline);
-        const auto* refusal = std::get_if<Refused>(&answer);
-        const auto* unclear = std::get_if<Unknown>(&answer);
-        const std::string text = refusal ? refusal->text : unclear ? unclear->text : "";
-        return text.ends_with("has a downgrade job in progress");
+        return member->client->is_downgrading_to(minor_before(cluster_version), downgrade_deadline);
     };
     if (is_in_progress_at(running)) return DowngradeStage::enabled;
     return is_in_progress_at(minor_before(running)) ? DowngradeStage::lowered

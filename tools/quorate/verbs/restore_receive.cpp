@@ -1,5 +1,9 @@
 // quorate restore receive: in a pod, puts the snapshot that kubectl quorate sends on the volume
-// (adapters/seed/staged_source.hpp).
+// (adapters/seed/staged_source.hpp). It prints nothing, or a failure as the reply of a line
+// (adapters/questions/line.hpp): an exit code cannot carry the cause. It is no question, because a
+// database in pieces would wait for the API server thousands of times.
+#include <iostream>
+
 #include "adapters/backup/manifest.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/places/pod/adoption.hpp"
@@ -8,7 +12,6 @@
 #include "adapters/seed/staged_source.hpp"
 #include "tools/quorate/accept_loss.hpp"
 #include "tools/quorate/home.hpp"
-#include "tools/quorate/restore/source.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {
@@ -54,8 +57,8 @@ void add_restore_receive(const Verb& restore) {
     verb.runs([arguments]() -> Result<void> {
         if (default_dir() != kube::pod_run_dir)
             return bad_input("restore receive is for pods; kubectl quorate restore calls it");
-        const auto done = receive_from_input(*arguments);
-        if (!done) return unusable(done.error());
+        if (const auto done = receive_from_input(*arguments); !done)
+            std::cout << questions::reply_with(agent::as_failure_of_upload(done.error(), {kube::pod_data_dir})) << std::endl;
         return {};
     });
 }
