@@ -23,7 +23,7 @@ def words_in(text):
 
 
 def files(root):
-    yield from root.iterdir()
+    yield from root.glob("*.md")  # not what a person has put there, such as the page of `quorate report`
     for folder in (*citations.FOLDERS, ".ci"):
         yield from (root / folder).rglob("*")
 
