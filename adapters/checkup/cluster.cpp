@@ -84,7 +84,8 @@ Checkup judge(const ClusterStatus& status) {
     for (const quorate::Finding& problem : status.problems) {
         if (problem.topic == Topic::work && !problem.frees_space) continue;
         const std::string step = spell(status.prompt, problem.next_step);
-        result.findings.push_back({problem.frees_space ? "alarm" : check_of(problem.topic), problem.what,
+        result.findings.push_back({problem.frees_space ? "alarm" : check_of(problem.topic),
+                                   problem.what,
                                    step.empty() ? "watch " + command(status, "status") : step});
     }
     for (const MemberReport& member : status.members)

@@ -179,8 +179,7 @@ template <class Value>
 Result<std::optional<Value>> read_as_json(const std::filesystem::path& file) {
     const auto text = QUORATE_TRY(read_file(file));
     if (!text) return std::nullopt;
-    return QUORATE_TRY(
-        decoded_strictly<Value>(json_in(*text), file, step_for_damaged_file));
+    return QUORATE_TRY(decoded_strictly<Value>(json_in(*text), file, step_for_damaged_file));
 }
 
 }  // namespace

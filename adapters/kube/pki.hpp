@@ -34,8 +34,8 @@ Result<void> ensure_ca(const Client& client, const Names& names, const std::file
 Result<void> take_ca(const Client& client, const Names& names, const std::filesystem::path& dir,
                      Span deadline = seconds(5));
 
-// Takes the step of pki::ca_at() in the Secret and then in `dir`. Any number of agents may call it at
-// once.
+// Takes the step of pki::ca_at() in the Secret and then in `dir`. Any number of agents may call it
+// at once.
 Result<void> advance_ca(pki::RolloutPoint point, OperationId rollout, const Client& client,
                         const Names& names, const std::filesystem::path& dir,
                         Span deadline = seconds(3));

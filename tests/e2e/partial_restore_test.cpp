@@ -16,8 +16,7 @@ struct PartialRestore : testing::Test {
         std::filesystem::create_directory(store);
         cluster.emplace(Cluster::Options{.replicas = 1, .set = {"backup_store=" + store}});
         cluster->await("the first snapshot", [&] {
-            const Ran listed =
-                run({quorate_binary(), "backup", "list", store, "--output", "json"});
+            const Ran listed = run({quorate_binary(), "backup", "list", store, "--output", "json"});
             return listed.status == 0 && !nlohmann::json::parse(listed.out).empty();
         });
     }

@@ -90,8 +90,8 @@ TEST_F(Restarts, EtcdStaysInTheServiceWhileNoAgentCanStartAndEndsWithItsPod) {
     // By then three readiness probes have met no agent.
     cluster().await("six failed agents", [&] {
         // The sixth back-off is 6.4 s, give or take a quarter; the fifth is at most 4 s.
-        return std::regex_search(cluster().logs(1),
-                                 std::regex(R"(the agent: .*; restarting in (4\.[89]|[5-8]\.\d) s)"));
+        return std::regex_search(
+            cluster().logs(1), std::regex(R"(the agent: .*; restarting in (4\.[89]|[5-8]\.\d) s)"));
     });
     EXPECT_TRUE(cluster().pod_is_ready(1));
     EXPECT_EQ(etcds(), before);

@@ -202,9 +202,8 @@ std::string steps_to_new_directory(const machine::Layout& layout) {
         volume = one;
     }
     const std::string store = as_word(layout.home().string() + "-snapshot");
-    return "mkdir " + store + " && quorate backup create " + store + " --data " +
-           as_word(volume) + " && quorate up --dir " + as_word(layout.home().string() + "-new") +
-           " --from " + store;
+    return "mkdir " + store + " && quorate backup create " + store + " --data " + as_word(volume) +
+           " && quorate up --dir " + as_word(layout.home().string() + "-new") + " --from " + store;
 }
 
 Result<void> must_not_be_of_earlier_up(const machine::Layout& layout) {

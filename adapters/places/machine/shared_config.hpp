@@ -44,7 +44,8 @@ using ConfigChange =
 // Makes such a change for all servers of a cluster.
 using ChangeConfig = std::function<Result<void>(const ConfigChange&)>;
 
-// By name. The name of each text but those of the CA is the path of its copy in a server's directory.
+// By name. The name of each text but those of the CA is the path of its copy in a server's
+// directory.
 using SharedTexts = std::map<std::string, std::string>;
 
 SharedTexts texts_of(const SharedConfig& config);

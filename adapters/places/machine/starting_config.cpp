@@ -93,7 +93,9 @@ Result<Start> choose_generation(agent::AgentConfig& config, const Layout& layout
     agent::GenerationSpec& generation = config.generation;
     generation.id = generation_of(config, layout);
     generation.keep = [change_config](OperationId id) {
-        return change_config([id](SharedConfig& shared, const auto& record) { return keep_generation(shared, record, id); });
+        return change_config([id](SharedConfig& shared, const auto& record) {
+            return keep_generation(shared, record, id);
+        });
     };
     generation.discard = [change_config](OperationId id) { discard_generation(change_config, id); };
     auto start = start_with(generation.id, layout, config.self, change_config);

@@ -156,7 +156,8 @@ class FirstProcess {
         if (!has_started && etcd_runs())
             process::move_output_to_log(spec_.paths.etcd_pid, spec_.paths.etcd_log);
         // An agent that gets SIGTERM while it starts ends at once, without stopping etcd.
-        if (is_ending_ && agent_.running() && (has_started || now >= started_at_ + last_start_limit) &&
+        if (is_ending_ && agent_.running() &&
+            (has_started || now >= started_at_ + last_start_limit) &&
             !std::exchange(agent_got_sigterm_, true))
             agent_.signal(SIGTERM);
         if (agent_.running() && silent_since_ && now >= *silent_since_ + hung_after) {

@@ -4,7 +4,6 @@
 
 #include <filesystem>
 #include <functional>
-#include <functional>
 
 #include "adapters/machine/file_lock.hpp"
 #include "adapters/machine/layout.hpp"

@@ -67,7 +67,7 @@ consensus::ServersOnDisk servers_on_disk(const machine::Layout& any) {
 }  // namespace
 
 Result<void> found_on_loopback(const machine::Layout& any, const machine::SharedConfig& config,
- std::uint32_t replicas, const WriteDirectory& first_files) {
+                               std::uint32_t replicas, const WriteDirectory& first_files) {
     const machine::Setup& setup = config.setup;
     consensus::Acceptor acceptor = consensus::founding_acceptor(
         {Ordinal{0}, {random_number()}}, Desired{replicas, PodManagement::parallel});

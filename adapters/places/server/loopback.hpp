@@ -16,7 +16,7 @@ namespace quorate::servers {
 // Writes the directories of a new cluster. `first_files` adds files to server 0 before they are
 // in place. After a crash, scale_on_loopback() adds the servers that are missing.
 Result<void> found_on_loopback(const machine::Layout& any, const machine::SharedConfig& config,
- std::uint32_t replicas, const WriteDirectory& first_files);
+                               std::uint32_t replicas, const WriteDirectory& first_files);
 
 // Whether scale_on_loopback() would change something, by what this server has accepted last.
 bool needs_scaling(const machine::Layout& layout, std::uint32_t replicas);

@@ -51,10 +51,11 @@ agent::Network network_of(const LocalServer& server, bool tls) {
 // Its agent asks to join only after this, so the others know its URLs by then.
 Result<void> publish_new_member(const machine::Layout& layout, Ordinal self,
                                 const ReplicaAddress& own) {
-    return change_shared_config(through_server(layout), [&](machine::SharedConfig& config, const auto&) {
-        config.adopted = consensus::with_member(config.adopted, self, own);
-        return Result<void>();
-    });
+    return change_shared_config(
+        through_server(layout), [&](machine::SharedConfig& config, const auto&) {
+            config.adopted = consensus::with_member(config.adopted, self, own);
+            return Result<void>();
+        });
 }
 
 // RFC 6761: no resolver knows a name below "invalid".
@@ -146,8 +147,8 @@ Result<std::unique_ptr<agent::Place>> ServerPlace::open(const machine::Layout& l
     QUORATE_TRY(check_socket_directory(layout));
     const LocalServer server = QUORATE_TRY(read_local_server(layout));
     const Ordinal self = server.self.replica;
-    agent::AgentConfig config =
-        QUORATE_TRY(starting_config(layout, self, std::bind_front(change_shared_config, through_server(layout))));
+    agent::AgentConfig config = QUORATE_TRY(starting_config(
+        layout, self, std::bind_front(change_shared_config, through_server(layout))));
     config.network = network_of(server, config.tls);
     if (server.options.is_adopted) QUORATE_TRY(use_adopted_addresses(layout, server, config));
     config.network.machine_is_away = [layout](Ordinal replica) {

@@ -22,7 +22,8 @@ machine::SharedTexts texts_in(const consensus::SharedFiles& files) {
 }
 
 // The record changes often, and a sync of this copy would slow every round.
-Result<void> copy_record(const std::optional<ClusterRecord>& record, const std::filesystem::path& file) {
+Result<void> copy_record(const std::optional<ClusterRecord>& record,
+                         const std::filesystem::path& file) {
     if (!record) return remove_tree(file);
     const std::string text = QUORATE_TRY(machine::Seal().close(*record));
     const std::string next = file.string() + ".tmp";

@@ -557,8 +557,8 @@ Result<void> unpack_snapshot(const fs::path& backup, const fs::path& to,
     if (!unpacked.member) return {};
     std::error_code ignored;
     fs::remove(to, ignored);
-    return refused(
-        "is the database of a member, and no snapshot; see quorate backup create --data", backup);
+    return refused("is the database of a member, and no snapshot; see quorate backup create --data",
+                   backup);
 }
 
 }  // namespace quorate::revisions

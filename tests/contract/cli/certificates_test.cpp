@@ -32,8 +32,8 @@ struct CertificateVerbs : testing::Test {
     void make(std::int64_t years) const {
         machine::Setup setup;
         setup.etcd = "/usr/bin/etcd";
-        ASSERT_TRUE(servers::found_on_loopback(layout, servers::first_config({}, {}, setup).value(), 1,
-                                               [](const auto&) { return Result<void>(); }));
+        ASSERT_TRUE(servers::found_on_loopback(layout, servers::first_config({}, {}, setup).value(),
+                                               1, [](const auto&) { return Result<void>(); }));
         ASSERT_TRUE(write_replica_count(layout, 1));
         if (years == 0) return;
         auto stopped = servers::StoppedServers::open(layout);

@@ -147,8 +147,7 @@ TEST_F(FullDisk, OfTemporaryFilesIsNamed) {
         dir / "small");
     EXPECT_TRUE(stored().empty());
     ASSERT_EQ(cluster().command({"backup", "create", store}).status, 0);
-    expect_full(with_small({"backup", "verify", store, "--etcd", cluster().etcd()}),
-                dir / "small");
+    expect_full(with_small({"backup", "verify", store, "--etcd", cluster().etcd()}), dir / "small");
     expect_full(with_small({"backup", "get", store, "--to", dir / "small" / "x.db"}),
                 dir / "small");
 }

@@ -1,6 +1,6 @@
 // A migration into servers is kept by one of them: that one has the plan, the source's credentials
-// and the process. Its claim is in the SharedConfig. So no second migration begins, every server knows of
-// this one, and another can end it when its keeper is lost.
+// and the process. Its claim is in the SharedConfig. So no second migration begins, every server
+// knows of this one, and another can end it when its keeper is lost.
 #pragma once
 
 #include <optional>

@@ -196,8 +196,8 @@ const char* state_after_withdrawal(const Operation& operation) {
 tl::unexpected<Failure> refuse_beside(const Remote& target, const Operation& running) {
     return failure_of(FailureCause::refusal, "another operation is under way: " + running.title +
                                                  "; nothing was changed. Follow it with " +
-                                                 target.command("wait") +
-                                                 ", or cancel it with " + target.command("abort"));
+                                                 target.command("wait") + ", or cancel it with " +
+                                                 target.command("abort"));
 }
 
 Result<std::optional<Operation>> last_operation(Remote& target) {

@@ -253,9 +253,9 @@ void print_first_commands(const UpPlan& plan) {
     const std::string dir = in_dir(plan.layout);
     std::cout << "quorate is running " << plan.replicas
               << (plan.replicas == 1 ? " replica in " : " replicas in ")
-              << plan.layout.home().string() << "\n  quorate wait" << dir
-              << "\n  quorate status" << dir << "\n  . "
-              << as_word(plan.layout.client_env().string()) << "; etcdctl member list"
+              << plan.layout.home().string() << "\n  quorate wait" << dir << "\n  quorate status"
+              << dir << "\n  . " << as_word(plan.layout.client_env().string())
+              << "; etcdctl member list"
               << "\n  quorate down" << dir << std::endl;
 }
 

@@ -4,10 +4,10 @@
 #include <iostream>
 #include <set>
 
+#include "adapters/etcd/errors.hpp"
 #include "adapters/json/field.hpp"
 #include "adapters/json/text.hpp"
 #include "adapters/pki/pki.hpp"
-#include "adapters/etcd/errors.hpp"
 #include "tools/quorate/clients/programs.hpp"
 #include "tools/quorate/clients/session.hpp"
 #include "tools/quorate/remote/target.hpp"
@@ -47,7 +47,9 @@ Result<std::vector<std::string>> patroni_clusters(const ClientSession& session,
         const auto answer = session.member.client->keys(prefix, read_deadline);
         const auto* refusal = std::get_if<Refused>(&answer);
         // Patroni has a handful of keys for each cluster, so that many are another program's.
-        if (refusal != nullptr && refusal->refusal == Refusal::not_possible && !etcd::is_about_users(*refusal)) continue;
+        if (refusal != nullptr && refusal->refusal == Refusal::not_possible &&
+            !etcd::is_about_users(*refusal))
+            continue;
         const auto* keys = std::get_if<std::vector<std::string>>(&answer);
         if (keys == nullptr)
             return unavailable("did not list its keys", session.member.origin.member);

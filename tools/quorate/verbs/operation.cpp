@@ -29,8 +29,7 @@ Result<void> abort_operation(const TargetArguments& arguments) {
         return failure_of(FailureCause::refusal,
                           operation.title + ": not cancelled: it was done first");
     std::cout << operation.title << ": cancelled; " << state_after_withdrawal(operation)
-              << "\nto wait for the cluster: " << target->command("wait")
-              << std::endl;
+              << "\nto wait for the cluster: " << target->command("wait") << std::endl;
     return {};
 }
 

@@ -198,8 +198,8 @@ Result<void> apply(const RecoverArguments& arguments) {
     const auto target = QUORATE_TRY(find_remote(arguments, Needs::agents));
     const auto replies = ask_each(*target, target->replicas(), questions::Approve{arguments.token});
     if (!any_answered(replies)) return no_agent_did(*target, replies);
-    std::cout << "approved; " << target->command("wait")
-              << " waits for the rebuild to finish" << std::endl;
+    std::cout << "approved; " << target->command("wait") << " waits for the rebuild to finish"
+              << std::endl;
     for (const auto& [replica, answer] : replies)
         if (!answer && answer.error().kind != FailureKind::refused && target->prompt().is_on_server)
             std::cout << "that waits for " << replica.name << " too; if it is lost for good, run: "

@@ -58,7 +58,9 @@ void add_restore_receive(const Verb& restore) {
         if (default_dir() != kube::pod_run_dir)
             return bad_input("restore receive is for pods; kubectl quorate restore calls it");
         if (const auto done = receive_from_input(*arguments); !done)
-            std::cout << questions::reply_with(agent::as_failure_of_upload(done.error(), {kube::pod_data_dir})) << std::endl;
+            std::cout << questions::reply_with(
+                             agent::as_failure_of_upload(done.error(), {kube::pod_data_dir}))
+                      << std::endl;
         return {};
     });
 }

@@ -36,7 +36,8 @@ Result<void> found(const UpArguments& arguments, const UpPlan& plan) {
     const auto first_files = [&](const machine::Layout& files) {
         return arguments.from.place.empty() ? Result<void>() : announce_beginning(files);
     };
-    return servers::found_on_loopback(plan.layout, config, std::max(plan.replicas, 1U), first_files);
+    return servers::found_on_loopback(plan.layout, config, std::max(plan.replicas, 1U),
+                                      first_files);
 }
 
 // Without a majority the servers start all the same, and quorate status has the next step.
@@ -51,11 +52,12 @@ Result<void> scale_stopped_servers(const UpPlan& plan) {
 Result<void> change_settings_of_stopped_servers(const UpPlan& plan) {
     if (plan.setup == plan.before && !plan.backup.is_changed) return {};
     auto stopped = QUORATE_TRY(servers::StoppedServers::open(plan.layout));
-    const auto changed = servers::change_shared_config(stopped.asker(), [&](machine::SharedConfig& config, const auto&) {
-        save_backup(config, plan.backup);
-        config.setup = plan.setup;
-        return Result<void>();
-    });
+    const auto changed = servers::change_shared_config(
+        stopped.asker(), [&](machine::SharedConfig& config, const auto&) {
+            save_backup(config, plan.backup);
+            config.setup = plan.setup;
+            return Result<void>();
+        });
     if (changed) return {};
     return failure_of(FailureCause::refusal,
                       "the settings cannot change (" + text_of(changed.error()) +
