@@ -44,11 +44,9 @@ void describe_rollout(OperationReport& report, const Rollout& rollout, const Fac
     // A replica counts as done a moment before it gives the turn back.
     std::optional<Ordinal> turn = facts.record->turn;
     if (turn && std::ranges::count(left, *turn) == 0) turn.reset();
-    report.step = turn           ? "restarts " + named({*turn})
-                  : left.empty() ? "finishes"
-                                 : "restarts the replicas one by one";
+    if (turn) report.step = "restarts " + named({*turn});
     if (report.operation.stage == OperationStage::reverting)
-        report.step = "goes back to the former configuration: " + report.step;
+        report.step = "goes back to the former configuration" + (turn ? ": " + report.step : "");
     if (turn)
         report.waits_for =
             named({*turn}) + (serves(facts, *turn) ? " to finish its restart" : " to serve again");
@@ -90,6 +88,9 @@ bool is_restore(const Operation& operation) {
 
 std::string progress_text(const OperationReport& report) {
     std::string text = report.step;
+    if (text.empty())
+        text = report.total > 0 && report.done == report.total ? "finishes"
+                                                               : "restarts the replicas one by one";
     if (report.total > 0 && is_restore(report.operation))
         text = "step " + std::to_string(report.done + 1) + " of " + std::to_string(report.total) +
                ": " + text;

@@ -12,7 +12,7 @@ namespace quorate::agent {
 
 struct OperationReport {
     Operation operation;
-    std::string step = {};  // "restarts replica 2"; of an ended operation, how it ended
+    std::string step = {};  // "restarts replica 2", or how it ended; empty: between restarts
     // Progress: of a restore in steps, of a rollout in replicas.
     std::uint32_t done = 0;
     std::uint32_t total = 0;

@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 
 #include <nlohmann/json.hpp>
+#include <sstream>
 
 #include "adapters/status/conditions_of.hpp"
 #include "adapters/status/status.hpp"
@@ -145,6 +146,58 @@ TEST_F(OperationStatus, APodHasAConditionForTheOperation) {
     EXPECT_EQ(agent::conditions_of(agents[0], {}).back(),
               (Condition{"Operation", Condition::Status::yes, "Restoring",
                          "the title: step 1 of 3: replica 0 prepares the data"}));
+}
+
+struct WatchedOperation : OperationStatus {
+    // What a command that watches prints to stdout and stderr when it looks after this pause.
+    std::string after(Span pause) {
+        now = now + pause;
+        const agent::ClusterStatus status = merged();
+        testing::internal::CaptureStderr();
+        progress.show_step(*status.operation);
+        progress.show_problems(status);
+        return std::exchange(steps, {}).str() + testing::internal::GetCapturedStderr();
+    }
+
+    Instant now;
+    std::ostringstream steps;
+    Progress progress{steps, [this] { return now; }};
+};
+
+TEST_F(WatchedOperation, HasOneLineForEachRestart) {
+    runs(Rollout{}, OperationStage::open);
+    for (Ordinal replica{0}; replica.value < 3; ++replica.value) {
+        EXPECT_EQ(after(seconds(1)), "");
+        in_record([&](ClusterRecord& record) { record.turn = replica; });
+        const std::string number = std::to_string(replica.value);
+        EXPECT_EQ(after(seconds(1)),
+                  "the title: restarts replica " + number + " (" + number + " of 3 done)\n");
+        EXPECT_EQ(after(seconds(10)), "");
+        in_record([&](ClusterRecord& record) { record.replicas[replica].generation = shown_id; });
+    }
+    EXPECT_EQ(after(seconds(1)), "");
+    EXPECT_THAT(printed(), HasSubstr("  finishes (3 of 3 done)\n"));
+}
+
+TEST_F(WatchedOperation, SaysOnceWhatAStuckStepWaitsFor) {
+    runs(Rollout{}, OperationStage::open);
+    for (State& state : agents)
+        state.facts.probes[Ordinal{2}].status = {};
+    EXPECT_EQ(after(seconds(1)), "");
+    EXPECT_THAT(after(seconds(20)), HasSubstr("one by one (0 of 3 done); waits for replica"));
+    EXPECT_EQ(after(seconds(20)), "");
+}
+
+TEST_F(WatchedOperation, NamesTheTroublesOfARestoreOnlyWhenNoMemberJoinsAnyMore) {
+    runs(Restore{}, OperationStage::done);
+    agents[1].replica.phase = agents[2].replica.phase = ReplicaPhase::awaiting_admission;
+    agents[1].facts.probes[Ordinal{1}].status = agents[2].facts.probes[Ordinal{2}].status = {};
+    EXPECT_EQ(after(seconds(1)), "the title: done\n");
+    EXPECT_EQ(after(seconds(10)), "");
+    agents[1] = test::state(1);
+    runs(Restore{}, OperationStage::done);
+    EXPECT_EQ(after(seconds(10)), "");
+    EXPECT_THAT(after(seconds(20)), HasSubstr("the replica has no data"));
 }
 
 Operation restore_request() {

@@ -17,6 +17,8 @@ namespace quorate::cli {
 namespace {
 
 constexpr Span quiet_for = seconds(3);
+// Longer than the restart or the join of one member takes when all goes well.
+constexpr Span stuck_after = seconds(15);
 
 Result<void> did_not_come(const Awaited& awaited, const ClusterStatus& status, Span timeout) {
     std::string line = "not " + awaited.state;
@@ -65,18 +67,22 @@ bool Polling::cluster_has_stopped() const {
     return target_ != nullptr && !target_->check_running();
 }
 
-Progress::Progress(std::ostream& steps)
-    : steps_(steps), quiet_until_(clock::since_boot() + quiet_for) {}
+Progress::Progress(std::ostream& steps, std::function<Instant()> now)
+    : steps_(steps), now_(std::move(now)), quiet_until_(now_() + quiet_for) {}
+
+bool Progress::is_moving() const { return moved_at_ && now_() < *moved_at_ + stuck_after; }
 
 void Progress::show_step(const agent::OperationReport& report) {
-    // What a step waits for changes often, and matters only when it lasts.
-    agent::OperationReport shown = report;
-    if (clock::since_boot() < quiet_until_) shown.waits_for.clear();
-    const std::string line = report.operation.title + ": " + agent::progress_text(shown);
-    if (!last_step_.starts_with(line)) {
-        steps_ << with_names(line) << std::endl;
-        last_step_ = line;
-        quiet_until_ = clock::since_boot() + quiet_for;
+    const auto line_of = [](const agent::OperationReport& one) {
+        return one.operation.title + ": " + agent::progress_text(one);
+    };
+    agent::OperationReport brief = report;
+    brief.waits_for.clear();
+    if (shown_.insert(line_of(brief)).second) {
+        moved_at_ = now_();
+        if (!report.step.empty()) steps_ << with_names(line_of(brief)) << std::endl;
+    } else if (!is_moving() && shown_.insert(line_of(report)).second) {
+        steps_ << with_names(line_of(report)) << std::endl;
     }
     if (report.total > 0) bar_.show(report.operation.title, report.done, report.total);
 }
@@ -88,8 +94,13 @@ void Progress::show_readiness(const ClusterStatus& status) {
 }
 
 void Progress::show_problems(const ClusterStatus& status) {
-    if (clock::since_boot() < quiet_until_) return;
+    // After a restore the replicas join one by one, each as a new member.
+    for (const MemberReport& member : status.members)
+        if (member.ready && have_served_.insert(member.member_id).second && moved_at_)
+            moved_at_ = now_();
+    if (now_() < quiet_until_) return;
     for (const Finding& one : status.problems) {
+        if (one.topic < Topic::quorum && is_moving()) continue;
         // The agent of a removed replica stops answering shortly before it ends.
         if (one.topic == Topic::agent && one.replica && status.desired &&
             !desired_of(status).includes(*one.replica))
@@ -105,7 +116,7 @@ void Progress::show_problems(const ClusterStatus& status) {
             std::cerr << with_names(line) << std::endl;
         else
             std::cerr << render_problems({one}, status.prompt, Colour::none);
-        quiet_until_ = clock::since_boot() + quiet_for;
+        quiet_until_ = now_() + quiet_for;
     }
 }
 

@@ -7,6 +7,7 @@
 #include <string>
 
 #include <functional>
+#include "adapters/clock/clock.hpp"
 #include "adapters/status/merge.hpp"
 #include "core/base/instant.hpp"
 #include "tools/cli/failure.hpp"
@@ -40,10 +41,11 @@ class Polling {
     std::optional<Instant> began_;
 };
 
-// Prints what the cluster does during a wait, whenever that changes.
+// Prints what the cluster does during a wait: one line for each step. Work that goes well has
+// troubles too, such as a member that starts. So they are printed only once nothing moves any more.
 class Progress {
   public:
-    explicit Progress(std::ostream& steps);
+    explicit Progress(std::ostream& steps, std::function<Instant()> now = clock::since_boot);
     void show_step(const agent::OperationReport& report);
     // Only on a terminal: a bar of the desired replicas that are ready.
     void show_readiness(const agent::ClusterStatus& status);
@@ -51,10 +53,14 @@ class Progress {
     void show_problems(const agent::ClusterStatus& status);
 
   private:
+    bool is_moving() const;
+
     std::ostream& steps_;
-    std::string last_step_;
+    std::function<Instant()> now_;
     Instant quiet_until_;
+    std::optional<Instant> moved_at_;  // absent: no work is followed
     std::set<std::string> shown_;
+    std::set<MemberId> have_served_;
     ProgressBar bar_;
 };
 
