@@ -53,6 +53,22 @@ TEST(Merge, AReplicaWithoutAnAgentIsNotReadyButItsMemberServes) {
     EXPECT_TRUE(serves_clients(silent));
 }
 
+TEST(Merge, APlanNamesTheRevisionOfASurvivorOnlyIfItsEtcdAnswers) {
+    auto reported = answers(3);
+    reported[2].self.raft_index = {};
+    const MemberReports members = merge(desired(3), reported).members;
+    RecoveryPlan plan;
+    plan.survivors = {{Ordinal{0}, {Term{2}, LogIndex{9}}}, {Ordinal{2}, {Term{2}, LogIndex{8}}}};
+    EXPECT_EQ(render_survivors(plan, members),
+              "survivors, best first:\n"
+              "  replica 0  revision 5  term 2  index 9\n"
+              "  replica 2  revision unknown (no answer from its etcd)  term 2  index 8\n");
+    EXPECT_NE(render_possible_loss(plan, members).find("any after revision 5 may be lost"),
+              std::string::npos);
+    plan.survivors.erase(plan.survivors.begin());
+    EXPECT_EQ(render_possible_loss(plan, members).find("revision"), std::string::npos);
+}
+
 TEST(Merge, OwnNewsWinOverWhatOthersSaw) {
     auto reported = answers(3);
     reported[2].self.ready = false;

@@ -363,6 +363,35 @@ std::string render_set_aside(const MemberReports& members) {
     return text;
 }
 
+std::optional<Revision> revision_of(Ordinal replica, const MemberReports& members) {
+    const auto member = std::ranges::find(members, replica, &MemberReport::ordinal);
+    if (member == members.end() || member->raft_index == LogIndex{}) return std::nullopt;
+    return member->revision;
+}
+
+std::string render_survivors(const RecoveryPlan& plan, const MemberReports& members) {
+    std::string text = "survivors, best first:\n";
+    for (const auto& [replica, position] : plan.survivors) {
+        const auto revision = revision_of(replica, members);
+        text += "  " + named({replica}) + "  revision " +
+                (revision ? std::to_string(revision->value) : "unknown (no answer from its etcd)") +
+                "  term " + std::to_string(position.term.value) + "  index " +
+                std::to_string(position.index.value) + "\n";
+    }
+    return text;
+}
+
+// etcd keeps no time with a write, and the agents do not note when a revision came.
+std::string render_possible_loss(const RecoveryPlan& plan, const MemberReports& members) {
+    const std::string text = "acknowledged writes: ";
+    if (!plan.may_lose)
+        return text + "none will be lost; the most up-to-date surviving replica has all of them\n";
+    const auto revision = revision_of(plan.survivors.front().ordinal, members);
+    if (!revision) return text + "may be lost if they exist only on lost or unreachable replicas\n";
+    return text + "any after revision " + std::to_string(revision->value) +
+           " may be lost; when that revision was written is unknown\n";
+}
+
 std::string render_backup(const agent::ClusterStatus& status) {
     const agent::BackupReport& backup = status.backup;
     const agent::BackupProgress& progress = backup.progress;

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "adapters/status/merge.hpp"
+#include "core/rules/recovery_plan.hpp"
 
 namespace quorate::cli {
 
@@ -56,6 +57,13 @@ std::string render_others(const std::vector<agent::OtherMember>& others);
 
 // Lines for each member that keeps data that was set aside, or has deleted some.
 std::string render_set_aside(const MemberReports& members);
+
+// The revision that the etcd of this replica reports. nullopt: it does not answer.
+std::optional<Revision> revision_of(Ordinal replica, const MemberReports& members);
+// A line for each survivor of a plan to rebuild the cluster.
+std::string render_survivors(const RecoveryPlan& plan, const MemberReports& members);
+// Which acknowledged writes that rebuild may lose.
+std::string render_possible_loss(const RecoveryPlan& plan, const MemberReports& members);
 
 // Whether any of these members has a control plane beside its etcd.
 bool any_control_plane(const MemberReports& members);

@@ -111,10 +111,7 @@ std::string named_or_none(const std::vector<Ordinal>& replicas) {
 std::string render_offer(const agent::RecoveryOffer& offer, const MemberReports& members,
                          const std::string& apply) {
     const RecoveryPlan& plan = offer.plan;
-    std::string text = "survivors, best first:\n";
-    for (const auto& [replica, position] : plan.survivors)
-        text += "  " + named({replica}) + "  term " + std::to_string(position.term.value) +
-                "  index " + std::to_string(position.index.value) + "\n";
+    std::string text = render_survivors(plan, members);
     text += "volumes lost: " + named_or_none(plan.gone) + "\n";
     std::vector<Ordinal> silent = plan.silent;
     for (const auto& [replica, why] : offer.unusable) {
@@ -125,10 +122,7 @@ std::string render_offer(const agent::RecoveryOffer& offer, const MemberReports&
     if (offer.no_contact_for && !silent.empty())
         text += "the best survivor has had no contact with them for up to " +
                 kubectl::age_text(*offer.no_contact_for) + "\n";
-    text += "acknowledged writes: ";
-    text += plan.may_lose
-                ? "may be lost if they exist only on lost or unreachable replicas\n"
-                : "none will be lost; the most up-to-date surviving replica has all of them\n";
+    text += render_possible_loss(plan, members);
     text += "revision is raised by: " + std::to_string(plan.bump.value) +
             "; watches end, and their clients list again\n";
     text += render_set_aside(members) + "\n";
@@ -143,6 +137,15 @@ std::string render_offer(const agent::RecoveryOffer& offer, const MemberReports&
         text += "If an unreachable replica can be brought back, do that instead of a rebuild.\n";
     return text + "To rebuild the cluster from " + named({plan.survivors.front().ordinal}) +
            ":\n  " + apply + " --approve " + plan.token + "\n";
+}
+
+nlohmann::json json_of_plan(const agent::RecoveryOffer& offer, const MemberReports& members) {
+    nlohmann::json json = json_of(offer);
+    for (std::size_t i = 0; i < offer.plan.survivors.size(); ++i) {
+        const auto revision = revision_of(offer.plan.survivors[i].ordinal, members);
+        json["survivors"][i]["revision"] = revision ? nlohmann::json(revision->value) : nullptr;
+    }
+    return json;
 }
 
 // What a rebuild does not use, although it may have the writes that the rebuild would lose.
@@ -173,7 +176,7 @@ Result<void> plan(const RecoverArguments& arguments) {
                                       target->command("status"));
         add_other_volumes(*offer, status);
         offer->no_contact_for = no_contact_for(replies, offer->plan);
-        if (printed(arguments.format, json_of(*offer))) return {};
+        if (printed(arguments.format, json_of_plan(*offer, status.members))) return {};
         if (offer->plan.may_lose) std::cout << render_other_sources(*offer, status.backup, *target);
         std::cout << with_names(
                          render_offer(*offer, status.members, target->command("recover apply")))
