@@ -149,6 +149,36 @@ void reconsider_rebuild(std::optional<ParkedReport>& parked, const std::vector<F
             parked = {parked->cause, {}, one.what, one.next_step};
 }
 
+// The agents wait half a minute for a quorum before they judge. That is no reason to let a person
+// check the network, when too many voters are known to be lost.
+void name_lost_majority(const Known& known, ClusterStatus& status) {
+    if (!known.record || known.record->rebuild || status.parked) return;
+    std::vector<Ordinal> emptied, given_up;
+    std::size_t voters = 0;
+    for (const MemberReport& member : status.members) {
+        if (member.role != Role::voter) continue;
+        ++voters;
+        const ReplicaEntry* entry = known.record->replicas.find(member.ordinal);
+        if (entry == nullptr || entry->member_id != member.member_id) continue;
+        if (entry->claim == VolumeClaim::wants_admission)
+            emptied.push_back(member.ordinal);
+        else if (!member.agent && !known.acceptors.empty() &&
+                 std::ranges::count(known.acceptors, member.ordinal) == 0)
+            given_up.push_back(member.ordinal);
+    }
+    const std::size_t lost = emptied.size() + given_up.size();
+    if (lost == 0 || voters - lost >= quorum(voters)) return;
+    for (Finding& one : status.problems) {
+        if (one.topic != Topic::outage) continue;
+        one.what = "a majority is lost";
+        if (!emptied.empty()) one.what += "; no usable data on " + named(emptied);
+        if (!given_up.empty()) one.what += "; given up: " + named(given_up);
+        one.doing = "keeps all data, and rebuilds nothing without a person";
+        one.next_step = {"bring the lost volumes back, or run",
+                         StepAction{ActionKind::plan_recovery}};
+    }
+}
+
 bool any_says(const Answers& answers, Phase phase) {
     return std::ranges::any_of(answers,
                                [&](const AgentStatus& one) { return one.view.phase == phase; });
@@ -200,8 +230,9 @@ Phase phase_of(const Known& known, const ClusterStatus& status, const ClusterVie
     const bool is_complete = is_steady(known, status, view, answers);
     if (view.phase == Phase::joining && !is_complete) return Phase::joining;
     if (view.stage != RecordStage::formed) return Phase::forming;
+    // An agent stays in such a phase while it waits for a quorum, without which it can do nothing.
     for (const Phase work : {Phase::repairing, Phase::growing, Phase::shrinking})
-        if (any_says(answers, work)) return work;
+        if (serving && any_says(answers, work)) return work;
     if (!is_complete) return Phase::degraded;
     // A server counts for the record's majority a moment after its member has begun to vote.
     const auto counts = [&](const MemberReport& member) {
@@ -346,6 +377,7 @@ ClusterStatus merge(const Known& known, const Answers& answers) {
     status.problems = findings_from(known, desired_of(status), answers, serving);
     if (is_restoring) std::erase_if(status.problems, is_outage);
     reconsider_rebuild(status.parked, status.problems);
+    name_lost_majority(known, status);
     add_blocked_writes(status.problems, status.members);
     add_backup(status, answers);
     name_backup(status);
