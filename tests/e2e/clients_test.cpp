@@ -70,6 +70,20 @@ TEST_F(NamedClients, HaveOnlyTheirOwnKeysOnceAuthenticationIsOn) {
     EXPECT_EQ(with(shop, "etcdctl put /other x").status, 0);
 }
 
+TEST_F(NamedClients, OfAnotherMachineGetPlainFilesInAnArchive) {
+    const fs::path archive = dir / "shop.tar";
+    std::string shop = must({"client", "add", "shop", "--to", archive, "--group", "elsewhere"});
+    EXPECT_EQ(fs::status(archive).permissions(), fs::perms::owner_read | fs::perms::owner_write);
+    EXPECT_NE(run({"tar", "-tvf", archive}).out.find("-rw-r----- root/elsewhere"),
+              std::string::npos);
+    ASSERT_EQ(run({"tar", "-xf", archive, "-C", dir.path()}).status, 0);
+    EXPECT_FALSE(fs::is_symlink(dir / "etcd-shop" / "tls.key"));
+    for (std::size_t at = 0; (at = shop.find("=/etc/")) != std::string::npos;)
+        shop.replace(at + 1, 4, dir.path());
+    EXPECT_EQ(shop.find(files_of("shop")), std::string::npos) << shop;
+    EXPECT_EQ(with(shop, "etcdctl put /shop/a x").status, 0);
+}
+
 TEST_F(NamedClients, OfTheGatewayLogInWithThePrintedCommands) {
     const std::string printed =
         must({"client", "add", "gateway", "--password-file", password_file});

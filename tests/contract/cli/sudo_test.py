@@ -209,6 +209,13 @@ class RunningServer(unittest.TestCase):
         run(QUORATE, "certificates", "rotate")
         run("setpriv", "--reuid", "daemon", "--regid", "daemon", "--clear-groups", "cat", "/srv/shop/tls.key")
 
+    def test_an_archive_for_another_machine_belongs_to_the_caller_and_unpacks_as_printed(self):
+        printed = run(QUORATE, "client", "add", "till", "--to", "till.tar", "--group", "daemon")
+        self.assertEqual((HOME / "till.tar").stat().st_uid, CALLER)
+        run("sh", "-c", re.search(r"sudo (tar .*)", printed).group(1))
+        key = re.search(r"ETCDCTL_KEY=(.*)", printed).group(1)
+        run("setpriv", "--reuid", "daemon", "--regid", "daemon", "--clear-groups", "cat", key)
+
 
 class EveryVerb(unittest.TestCase):
     """Each command finds the same files, whatever the one before has done."""

@@ -43,7 +43,7 @@ class ClientDirectories final : public Clients {
         if (!layout_.is_of_up())
             access.notes.emplace_back(
                 "These files are on this server only. On each other server that runs the client, "
-                "repeat the command. To any other machine, copy them after each renewal.");
+                "repeat the command. For any other machine, use --to NAME.tar.");
         QUORATE_TRY(pki::add_client(layout_.pki(), client, group));
         return access;
     }

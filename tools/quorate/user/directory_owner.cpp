@@ -122,7 +122,7 @@ Result<void> become_directory_owner(const Invocation& command) {
     std::vector<fs::path> inputs;
     for (const std::string& value : command.paths)
         inputs.push_back(path_in(value));
-    const bool writes_file = command.output && *command.output != "-";
+    const bool writes_file = command.output && !command.output->empty() && *command.output != "-";
     note_named_files(inputs, writes_file ? std::optional<fs::path>(*command.output) : std::nullopt);
 
     std::vector<fs::path> places = places_read_by(command);

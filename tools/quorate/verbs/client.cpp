@@ -4,11 +4,17 @@
 #include <map>
 #include <nlohmann/json.hpp>
 
+#include "adapters/base/files.hpp"
 #include "adapters/base/password_file.hpp"
+#include "adapters/base/utc_stamp.hpp"
+#include "adapters/base/wording.hpp"
+#include "adapters/pki/pki.hpp"
+#include "tools/quorate/clients/bundle.hpp"
 #include "tools/quorate/clients/programs.hpp"
 #include "tools/quorate/clients/session.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/target.hpp"
+#include "tools/quorate/user/named_files.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {
@@ -22,7 +28,7 @@ struct ClientArguments : TargetArguments {
     std::optional<std::string> prefix;
     bool all_keys = false;
     std::string password_file;
-    std::string directory;
+    std::string to;
     std::string group;
 };
 
@@ -145,6 +151,23 @@ Result<std::string> add_user_of_client(const etcd::UserAdmin& users,
            ".";
 }
 
+// Returns how the client finds its files on the machine where the archive is unpacked.
+Result<ClientAccess> write_bundle(const ClientArguments& arguments, const ClientAccess& here) {
+    const std::string folder = "etcd-" + arguments.name;
+    const auto validity = QUORATE_TRY(pki::validity_of(here.directory / "tls.crt"));
+    const auto archive = QUORATE_TRY(bundle_of(here.directory, folder, arguments.group));
+    const NamedOutput output(arguments.to);
+    QUORATE_TRY(replace_file(output.path(), archive));
+    QUORATE_TRY(output.deliver());
+    const std::string file = as_word(std::filesystem::path(arguments.to).filename());
+    return ClientAccess{
+        "/etc/" + folder,
+        here.endpoints,
+        {file + " has its key. On the client's machine, run: sudo tar -xf " + file + " -C /etc",
+         "That copy expires at " + utc_text(validity.end) + ". Repeat both commands after " +
+             utc_text(validity.due) + ", and when the CA is replaced."}};
+}
+
 Result<void> add_named_client(const ClientArguments& arguments) {
     QUORATE_TRY(as_input(check_client_arguments(arguments)));
     std::optional<std::string> password;
@@ -152,20 +175,27 @@ Result<void> add_named_client(const ClientArguments& arguments) {
         password = QUORATE_TRY(as_input(read_password(arguments.password_file)));
     }
     const auto target = QUORATE_TRY(find_remote(arguments, Needs::agents));
+    const bool bundles = arguments.to.ends_with(".tar");
+    if (bundles && !target->own_folder())
+        return bad_input("an archive is for servers; in Kubernetes, a client mounts its Secret",
+                         "--to " + arguments.to);
     const auto session = QUORATE_TRY(from_cluster(open_client_session(*target, "client add")));
     QUORATE_TRY(from_cluster(check_rights(session, arguments)));
     const ClientProgram& program = program_of(arguments);
     pki::NamedClient client{arguments.name, program.uses_gateway};
-    if (std::error_code error; !arguments.directory.empty())
-        client.directory = (std::filesystem::absolute(arguments.directory, error) / "")
-                               .lexically_normal()
-                               .parent_path();
-    const auto access = QUORATE_TRY(
-        with_cause(FailureCause::refusal, session.clients->add(client, arguments.group)));
+    if (std::error_code error; !arguments.to.empty() && !bundles)
+        client.directory =
+            (std::filesystem::absolute(arguments.to, error) / "").lexically_normal().parent_path();
+    // The group of an archive is one of the other machine.
+    auto access = QUORATE_TRY(with_cause(
+        FailureCause::refusal, session.clients->add(client, bundles ? "" : arguments.group)));
     const auto user =
         QUORATE_TRY(from_cluster(add_user_of_client(session.users, arguments, password)));
-    std::cout << "# The agents renew the certificate of client " << arguments.name << ".\n# "
-              << user << "\n";
+    if (bundles)
+        access = QUORATE_TRY(write_bundle(arguments, access));
+    else
+        std::cout << "# The agents renew the certificate of client " << arguments.name << ".\n";
+    std::cout << "# " << user << "\n";
     for (const std::string& note : access.notes)
         std::cout << "# " << note << "\n";
     std::cout << program.settings(arguments.name, access) << std::flush;
@@ -282,7 +312,11 @@ void add_client(const Verb& program, NewLocator new_locator) {
     adding.add_flag("--all-keys", arguments->all_keys, "it may use all keys");
     adding.add_option("--password-file", arguments->password_file,
                       "file with the password of its etcd user, for patroni and gateway");
-    adding.add_option("--to", arguments->directory, "directory in which it reads its certificate");
+    adding
+        .add_option("--to", arguments->to,
+                    "directory in which it reads its certificate; NAME.tar: an archive for another "
+                    "machine")
+        .names_output();
     adding.add_option("--group", arguments->group, "group that may read that directory")
         .needs("--to");
     arguments->locator->add_options(adding);
