@@ -31,6 +31,17 @@ Health health_of(const MemberStatus& status, bool own) {
     return status.learner ? Health::learner : Health::not_serving;
 }
 
+// A replica has no etcd that answers until it is admitted, and its learner has started.
+bool is_joining(const Facts& facts, Ordinal replica) {
+    const MemberList* list = newest_list(facts);
+    if (list == nullptr || !facts.record || !facts.desired || !facts.desired->includes(replica))
+        return false;
+    for (const ListedMember& member : list->members)
+        if (ordinal_of(facts, member) == replica) return member.learner;
+    const ReplicaEntry* entry = facts.record->replicas.find(replica);
+    return entry == nullptr || entry->claim == VolumeClaim::wants_admission;
+}
+
 bool parks(const RuleHit& hit) {
     return hit.verdict == Verdict::taken && is_parked(hit.machine, hit.to);
 }
@@ -187,7 +198,10 @@ void Account::take_over(const Event& event, const Decision& decision) {
         awake_since_ = {};
         state_.now = event.at;
     }
+    if (std::holds_alternative<EtcdExited>(event.observation))
+        has_failed_ = !fault_in(state_, event, decision).empty();
     follow(state_, event, decision);
+    if (state_.facts.etcd_running || state_.exiting) has_failed_ = false;
     for (const RuleHit& hit : decision.hits) {
         if (hit.verdict != Verdict::taken) continue;
         if (hit.machine == Machine::replica) state_.replica.phase = ReplicaPhase{hit.to};
@@ -245,7 +259,9 @@ void Account::update_view() {
         if (view_.exited || probe.at < awake_since_ || replica.value >= limits::replicas_max)
             continue;
         const MemberStatus& status = probe.status;
-        view_.members[replica] = health_of(status, replica == replica_);
+        Health& health = view_.members[replica] = health_of(status, replica == replica_);
+        if (health == Health::unreachable && (view_.forming || is_joining(facts, replica)))
+            health = Health::joining;
         if (status.serves && status.leader == status.member_id &&
             (!view_.leader || view_.leader->term < status.term))
             view_.leader = Leader{replica, status.term};
@@ -253,10 +269,11 @@ void Account::update_view() {
     Health& own = view_.members[replica_];
     if (own == Health::silent && state_.process.phase == ProcessPhase::starting)
         own = Health::starting;
-    // A restore hands no leadership over, so etcd takes no request while it shuts down.
-    const bool shuts_down =
-        restore_holds_etcd(facts) && state_.process.phase == ProcessPhase::draining;
-    if (!facts.etcd_running || shuts_down) own = Health::down;
+    // A restore hands no leadership over, so etcd takes no request while it shuts down. At the end
+    // of any other stop, its silence is no fault either.
+    const bool shuts_down = state_.process.phase == ProcessPhase::draining &&
+                            (restore_holds_etcd(facts) || own == Health::silent);
+    if (!facts.etcd_running || shuts_down) own = has_failed_ ? Health::failed : Health::down;
     if (const MemberList* list = newest_list(facts)) {
         view_.voters.clear();
         for (const ListedMember& member : list->members)

@@ -64,6 +64,7 @@ class Account {
     std::vector<Entry> entries_;
     std::vector<Period<Operation>> operations_;
     bool is_restarting_ = false;  // this life of the agent ends with a planned restart
+    bool has_failed_ = false;     // etcd has ended with a fault, and has not been started since
     Instant planned_stop_until_;  // until then, etcd does not serve because an operation wants that
     std::map<CommandId, std::pair<std::size_t, std::size_t>> awaited_;  // entry, command in it
     std::map<Machine, std::string> parked_;

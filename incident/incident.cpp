@@ -31,7 +31,8 @@ Health health_in(const Views& views, Ordinal replica) {
         const auto seen = view->members.find(replica);
         if (seen == view->members.end()) continue;
         // An agent notices the exit of its etcd before the others probe again.
-        if (seen->second == Health::down && !view->exited) return Health::down;
+        const bool has_ended = seen->second == Health::down || seen->second == Health::failed;
+        if (has_ended && !view->exited) return seen->second;
         best = std::max(best, seen->second);
     }
     return best;
@@ -79,6 +80,14 @@ void mark_founding(Track<Quorum>& track) {
         return;
     track.front() = {track.front().from, std::prev(held)->to, Quorum::forming};
     track.erase(track.begin() + 1, held);
+}
+
+// The first founder probes the others before any record says that the cluster forms.
+void mark_founders(const Period<Quorum>& first, std::vector<Lane>& lanes) {
+    if (first.value != Quorum::forming) return;
+    for (Lane& lane : lanes)
+        for (auto& [from, to, health] : lane.health)
+            if (health == Health::unreachable && to <= first.to) health = Health::joining;
 }
 
 // Members stop one after the other, so quorum ends a moment before the last one is asked to stop.
@@ -235,6 +244,7 @@ Incident incident_of(const std::vector<Account>& accounts, std::vector<Entry> mo
                           lane.health.back().value != Health::learner &&
                           lane.health.back().value != Health::serving;
     mark_founding(incident.quorum);
+    mark_founders(incident.quorum.front(), incident.lanes);
     incident.quorum = with_whole_stops(incident.quorum);
     for (const Lane& lane : incident.lanes)
         add_dropouts(lane, accounts, incident);

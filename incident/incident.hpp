@@ -38,9 +38,11 @@ void extend(Track<Value>& track, Instant from, Instant to, const Value& value) {
 // Of a replica's etcd. Where agents disagree, the later one in this list counts.
 enum class Health : std::uint8_t {
     unknown,
+    joining,      // other agents cannot reach it yet, and expect nothing else
     unreachable,  // for other agents; it may serve behind a partition
     silent,       // it runs, and does not answer its own agent
     down,
+    failed,  // it has ended without a request to stop
     starting,
     not_serving,
     learner,

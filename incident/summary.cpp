@@ -183,8 +183,9 @@ std::string end_sentence(const Incident& incident) {
                         std::to_string(leader.term.value) + ")";
     }
     add(Health::learner, Health::learner, "catching up");
+    add(Health::joining, Health::joining, "joining");
     add(Health::starting, Health::not_serving, "running but not serving");
-    add(Health::down, Health::down, "not running etcd");
+    add(Health::down, Health::failed, "not running etcd");
     add(Health::unreachable, Health::silent, "not answering");
     add(Health::unknown, Health::unknown, "in an unknown state");
     add_those([](const Lane& lane) { return lane.is_outside; }, "not part of the cluster");

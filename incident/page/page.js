@@ -24,10 +24,12 @@
   const HEALTH = {
     serving: ["good", "serving"],
     starting: ["busy", "starting"],
+    joining: ["busy", "joining"],
     learner: ["busy", "learner"],
     not_serving: ["warn", "not serving"],
     silent: ["bad", "no answer"],
     unreachable: ["bad", "unreachable"],
+    failed: ["bad", "failed"],
     down: ["idle", "not running"],
     unknown: ["unknown", "unknown"],
   };
@@ -297,8 +299,9 @@
     };
     for (const [kind, { label }] of Object.entries(KINDS))
       if (kind !== "routine" && data.entries.some((entry) => entry.kind === kind)) explain(kind, shapeOf(kind), label);
+    const shared = { learner: "joining or starting", silent: "failed or no answer" };
     for (const health of ["serving", "learner", "not_serving", "silent", "down", "unknown"])
-      explain(HEALTH[health][0], "M-7-7h14v12h-14z", health === "learner" ? "starting or learner" : HEALTH[health][1]);
+      explain(HEALTH[health][0], "M-7-7h14v12h-14z", shared[health] ?? HEALTH[health][1]);
   }
 
   async function copySummary() {

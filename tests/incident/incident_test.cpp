@@ -82,6 +82,30 @@ TEST_F(Summary, CountsAnAlarmOnceForAllAgents) {
     EXPECT_SAYS("show 2 faults");
 }
 
+TEST_F(Summary, AKilledEtcdHasFailedAndAStoppedOneIsOnlyDown) {
+    begin(3);
+    see(1, 2, killed);
+    see(2, 2, EtcdExited{{ExitClass::stopped, 0, 15, ""}});
+    const Incident incident = incident_of(accounts);
+    EXPECT_EQ(incident.lanes[1].health.back().value, Health::failed);
+    EXPECT_EQ(incident.lanes[2].health.back().value, Health::down);
+}
+
+TEST_F(Summary, AReplicaThatJoinsIsNotUnreachableButOneThatWasLostIs) {
+    members.members.resize(1);
+    accounts.emplace_back(Ordinal{0});
+    start(0, 1, "s--");
+    ClusterRecord record;
+    record.stage = RecordStage::formed;
+    record.revision.value = 1;
+    record.replicas[Ordinal{2}].claim = VolumeClaim::holding;
+    see(0, 2, RecordSeen{record, ""});
+    see(0, 2, DesiredSeen{Desired{.replicas = 3}});
+    const Incident incident = incident_of(accounts);
+    EXPECT_EQ(incident.lanes[1].health.back().value, Health::joining);
+    EXPECT_EQ(incident.lanes[2].health.back().value, Health::unreachable);
+}
+
 ClusterRecord stopping_for_a_restore() {
     ClusterRecord record;
     record.stage = RecordStage::formed;

@@ -55,6 +55,13 @@ void name_silent_server(Finding& problem, const machine::Layout& layout,
     const Ordinal replica = problem.replica.value_or(no_replica);
     const consensus::ListedServer* server = view.state->servers.find(replica);
     if (problem.topic != Topic::agent || server == nullptr) return;
+    if (is_reached(view, replica) && view.is_confirmed && view.state->desired.includes(replica) &&
+        std::ranges::count(view.acceptors, replica) == 0) {
+        problem.what = "the server is joining";
+        problem.doing = "starts its agent, which then asks for a member";
+        problem.next_step = {"wait; if it takes too long, look for the cause in the server's log"};
+        return;
+    }
     if (is_reached(view, replica)) {
         problem.what = "its agent does not answer";
         if (!view.is_confirmed) problem.doing = "starts it once a majority of the servers answers";

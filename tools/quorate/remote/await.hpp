@@ -46,6 +46,8 @@ class Polling {
 class Progress {
   public:
     explicit Progress(std::ostream& steps, std::function<Instant()> now = clock::since_boot);
+    // For work that has no steps, such as a join.
+    void note_beginning() { moved_at_ = now_(); }
     void show_step(const agent::OperationReport& report);
     // Only on a terminal: a bar of the desired replicas that are ready.
     void show_readiness(const agent::ClusterStatus& status);

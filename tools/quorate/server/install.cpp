@@ -212,6 +212,7 @@ std::string unit_text(const std::filesystem::path& program, const std::filesyste
 Result<void> await_vote(const machine::Layout& layout, Span timeout, const std::string& unit) {
     ServerRemote target(layout);
     Progress progress(std::cout);
+    progress.note_beginning();
     for (Polling polling(timeout, milliseconds(200)); polling.next();) {
         const ClusterStatus status = target.status().value_or(ClusterStatus());
         const auto voters =
@@ -241,6 +242,8 @@ Result<void> install_server(ServerArguments arguments) {
                         ? join_in_place_of_service(arguments)
                         : start_server(arguments));
     QUORATE_TRY(start_service(layout, options_in(layout) != options_before));
+    if (outcome == servers::StartOutcome::joined)
+        std::cout << "joining: this server copies the data, and then votes" << std::endl;
     QUORATE_TRY(await_vote(layout, arguments.timeout, "quorate"));
     if (outcome == servers::StartOutcome::founded && arguments.options.doors.empty())
         QUORATE_TRY(print_invitation(layout, hours(1)));
