@@ -151,23 +151,26 @@ void reconsider_rebuild(std::optional<ParkedReport>& parked, const std::vector<F
 
 // The agents wait half a minute for a quorum before they judge. That is no reason to let a person
 // check the network, when too many voters are known to be lost.
-void name_lost_majority(const Known& known, ClusterStatus& status) {
+void name_lost_majority(const Known& known, const Answers& answers, ClusterStatus& status) {
     if (!known.record || known.record->rebuild || status.parked) return;
+    // An agent with an empty volume has no member list.
+    const auto reach = [](const AgentStatus& one) {
+        return std::pair(one.view.voters > 0, one.self.raft_index);
+    };
+    const ClusterView& view = std::ranges::max_element(answers, {}, reach)->view;
     std::vector<Ordinal> emptied, given_up;
-    std::size_t voters = 0;
-    for (const MemberReport& member : status.members) {
-        if (member.role != Role::voter) continue;
-        ++voters;
+    for (const MemberReport& member : view.members) {
         const ReplicaEntry* entry = known.record->replicas.find(member.ordinal);
-        if (entry == nullptr || entry->member_id != member.member_id) continue;
+        if (member.role != Role::voter || entry == nullptr || entry->member_id != member.member_id)
+            continue;
         if (entry->claim == VolumeClaim::wants_admission)
             emptied.push_back(member.ordinal);
-        else if (!member.agent && !known.acceptors.empty() &&
+        else if (member.raft_index == LogIndex{} && !known.acceptors.empty() &&
                  std::ranges::count(known.acceptors, member.ordinal) == 0)
             given_up.push_back(member.ordinal);
     }
     const std::size_t lost = emptied.size() + given_up.size();
-    if (lost == 0 || voters - lost >= quorum(voters)) return;
+    if (lost == 0 || view.voters >= lost + quorate::quorum(view.voters)) return;
     for (Finding& one : status.problems) {
         if (one.topic != Topic::outage) continue;
         one.what = "a majority is lost";
@@ -377,7 +380,7 @@ ClusterStatus merge(const Known& known, const Answers& answers) {
     status.problems = findings_from(known, desired_of(status), answers, serving);
     if (is_restoring) std::erase_if(status.problems, is_outage);
     reconsider_rebuild(status.parked, status.problems);
-    name_lost_majority(known, status);
+    name_lost_majority(known, answers, status);
     add_blocked_writes(status.problems, status.members);
     add_backup(status, answers);
     name_backup(status);

@@ -74,6 +74,9 @@ TEST_F(Returning, AMajorityOfLostDirectoriesIsLeftToAPerson) {
     EXPECT_NE(cluster().status().dump().find("server-2 holds no server"), std::string::npos);
     EXPECT_EQ(cluster().command({"log", "--replica", "server-0"}).status, 0);
     ASSERT_EQ(cluster().command({"server", "give-up", "1", "server-2"}).status, 0);
+    cluster().await("the step after that", [&] {
+        return cluster().status().dump().find("quorate recover plan") != std::string::npos;
+    });
     cluster().await("a rebuild", [&] {
         const Ran plan = cluster().command({"recover", "plan", "--output", "json"});
         return plan.status == 0 && cluster()

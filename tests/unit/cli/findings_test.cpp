@@ -25,6 +25,7 @@ struct Problems : testing::Test {
     std::vector<State> agents{test::state(0), test::state(1), test::state(2)};
     std::vector<Finding> causes;  // that agent 0 knows from outside its core
 
+    agent::Known known;
     agent::BackupReport backup;
     std::set<std::uint32_t> stalled;  // the replicas whose disks do not respond
 
@@ -56,7 +57,7 @@ struct Problems : testing::Test {
             if (reported.empty() && !causes.empty()) extras.problems = causes;
             reported.push_back(*agent::status_in(status_text(status_of(state, extras))));
         }
-        return merge({}, reported);
+        return merge(known, reported);
     }
 
     std::string printed() const {
@@ -65,6 +66,39 @@ struct Problems : testing::Test {
         return render_status(all, Colour::none);
     }
 };
+
+struct EarlyLoss : Problems {
+    EarlyLoss() {
+        for (State& state : agents)
+            test::none_serves(state, seconds(2));
+    }
+    void empty_volume_of(std::uint32_t replica) {
+        known.record->replicas[Ordinal{replica}].claim = VolumeClaim::wants_admission;
+    }
+    void SetUp() override { known.record = agents[0].facts.record; }
+};
+
+TEST_F(EarlyLoss, OfAMajorityOfVolumesIsNamedBeforeTheAgentsJudge) {
+    empty_volume_of(1);
+    EXPECT_THAT(printed(), Not(HasSubstr("recover")));
+    empty_volume_of(2);
+    EXPECT_THAT(printed(), HasSubstr("a majority is lost; no usable data on replicas 1, 2\n"));
+    EXPECT_THAT(printed(), EndsWith("quorate recover plan --dir D\n"));
+}
+
+TEST_F(EarlyLoss, OfServersThatWereGivenUpLeadsToThePlan) {
+    agents.resize(1);
+    known.acceptors = {Ordinal{0}, Ordinal{1}, Ordinal{2}};
+    EXPECT_THAT(printed(), Not(HasSubstr("recover")));
+    known.acceptors.resize(1);
+    EXPECT_THAT(printed(), HasSubstr("given up: replicas 1, 2\n"));
+    EXPECT_THAT(printed(), EndsWith("quorate recover plan --dir D\n"));
+}
+
+TEST_F(EarlyLoss, IsNoRepair) {
+    agents[0].cluster.phase = ClusterPhase::repairing;
+    EXPECT_EQ(merged().phase, agent::Phase::degraded);
+}
 
 TEST_F(Problems, ASteadyClusterHasNone) {
     EXPECT_EQ(merged().phase, agent::Phase::steady);

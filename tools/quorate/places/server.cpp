@@ -14,6 +14,7 @@
 #include "adapters/questions/door_line.hpp"
 #include "core/consensus/give_up.hpp"
 #include "core/rules/checkup/checkup.hpp"
+#include "core/rules/quorum.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/remote/member.hpp"
@@ -55,6 +56,12 @@ void name_silent_server(Finding& problem, const machine::Layout& layout,
     const Ordinal replica = problem.replica.value_or(no_replica);
     const consensus::ListedServer* server = view.state->servers.find(replica);
     if (problem.topic != Topic::agent || server == nullptr) return;
+    if (layout.is_of_up() && !has_server(layout.of_replica(replica))) {
+        problem.what = layout.of_replica(replica).root().string() + " holds no server";
+        problem.doing = "replaces the server while a majority of the servers answers";
+        problem.next_step = {view.missing.empty() ? "wait" : "see the last problem"};
+        return;
+    }
     if (is_reached(view, replica) && view.is_confirmed && view.state->desired.includes(replica) &&
         std::ranges::count(view.acceptors, replica) == 0) {
         problem.what = "the server is joining";
@@ -71,12 +78,6 @@ void name_silent_server(Finding& problem, const machine::Layout& layout,
     if (const auto doubt = doubts.find(replica); doubt != doubts.end()) {
         problem.what = describe_doubt(view, replica, doubt->second);
         problem.next_step = {"run quorate status on that server"};
-        return;
-    }
-    if (layout.is_of_up() && !has_server(layout.of_replica(replica))) {
-        problem.what = layout.of_replica(replica).root().string() + " holds no server";
-        problem.doing = "replaces the server while a majority of the servers answers";
-        problem.next_step = {view.missing.empty() ? "wait" : "see the last problem"};
         return;
     }
     const std::string* address = view.addresses.find(replica);
@@ -185,6 +186,15 @@ void add_problems_of_owners_files(const machine::Layout& layout, Ordinal self,
 }
 
 }  // namespace
+
+std::vector<Ordinal> majority_without_directory(const machine::Layout& layout,
+                                                const consensus::ServerView& view) {
+    std::vector<Ordinal> gone;
+    for (const Ordinal replica : view.acceptors)
+        if (layout.is_of_up() && !has_server(layout.of_replica(replica))) gone.push_back(replica);
+    if (view.acceptors.size() >= gone.size() + quorum(view.acceptors.size())) gone.clear();
+    return gone;
+}
 
 Doubts ServerRemote::doubts() const {
     Doubts all;
@@ -324,7 +334,7 @@ std::vector<AgentStatus> ServerRemote::ask_agents() {
 Result<ClusterStatus> ServerRemote::status() {
     name_servers(layout());  // one may have joined
     const std::vector<AgentStatus> answers = ask_agents();
-    const auto view = servers::ask_view(layout());
+    auto view = servers::ask_view(layout());
     // The server may be stopped, starting, or reloading.
     if (!view || !view->state) {
         agent::Known known{.agents = {local_.self.replica}};
@@ -351,6 +361,13 @@ Result<ClusterStatus> ServerRemote::status() {
         member.client_url =
             address == nullptr ? "" : servers::url_of(*address, local_.options.port_base);
     }
+    const std::vector<Ordinal> gone = majority_without_directory(layout(), *view);
+    if (view->missing.empty()) view->missing = gone;
+    // Neither patience nor the network helps then, although their members serve for a moment more.
+    if (!gone.empty())
+        std::erase_if(status.problems, [](const Finding& one) {
+            return one.topic == Topic::outage || one.topic == Topic::member;
+        });
     for (Finding& one : status.problems)
         if (!name_failing_disk(one, layout())) name_silent_server(one, layout(), *view, doubts());
     if (local_.options.is_adopted)
@@ -358,7 +375,8 @@ Result<ClusterStatus> ServerRemote::status() {
     else if (!local_.options.is_on_loopback)
         add_former_addresses(status);
     if (const auto problem =
-            problem_of_servers(*view, status.members, doubts(), layout().is_of_up())) {
+            problem_of_servers(*view, gone.empty() ? status.members : agent::MemberReports(),
+                               doubts(), layout().is_of_up())) {
         // The agents' advice needs a record that can be written.
         std::erase_if(status.problems,
                       [](const Finding& one) { return one.topic == Topic::quorum; });

@@ -11,6 +11,11 @@
 
 namespace quorate::cli {
 
+// Under `quorate up`, the servers whose directories are gone, if the others are no majority; else
+// empty. The others notice that only after some seconds of silence.
+std::vector<Ordinal> majority_without_directory(const machine::Layout& layout,
+                                                const consensus::ServerView& view);
+
 class ServerRemote final : public LocalRemote {
   public:
     explicit ServerRemote(const machine::Layout& layout);

@@ -177,6 +177,11 @@ Result<void> leave_alone(const machine::Layout& layout, Span timeout) {
 }
 
 Result<void> give_up_servers(const machine::Layout& layout, const std::vector<std::string>& names) {
+    // `status` advises this command as soon as directories are gone.
+    Polling(roster_deadline, roster_pause).until([&] {
+        const auto now = servers::ask_view(layout);
+        return !now || !now->missing.empty() || majority_without_directory(layout, *now).empty();
+    });
     const auto view = QUORATE_TRY(current_view(layout));
     const consensus::SharedState& state = *view.state;
     consensus::GiveUpAcceptors give_up;
