@@ -99,6 +99,12 @@ class Golden(unittest.TestCase):
 
 
 class Lint(unittest.TestCase):
+    def test_a_namespace_that_looks_like_a_number_stays_a_name(self):
+        for values in VALUES.glob("*.yaml"):
+            made = template("--values", values, "--namespace", "12345")
+            self.assertEqual(made.returncode, 0, made.stderr)
+            self.assertNotRegex(made.stdout, r"(?m)[:-] 12345$", values.name)
+
     def test_helm_lint_finds_nothing(self):
         for values in (None, *VALUES.glob("*.yaml")):
             linted = helm("lint", "--strict", CHART, *(["--values", values] if values else []))

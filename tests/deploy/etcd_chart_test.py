@@ -128,6 +128,17 @@ class EtcdChart(unittest.TestCase):
         self.assertIn("memory: 9Gi", made["StatefulSet r-etcd"])
         self.assertIn('"panels"', made["ConfigMap r-etcd-dashboard"])
 
+    def test_a_mistyped_value_of_the_own_chart_is_refused_by_its_schema(self):
+        for setting, named in (("quorate.backup.continous=true", "continous"),
+                               ("quorate.backup.encryptto={age1x}", "encryptto"),
+                               ("quorate.settings.unresponsive_after=soon", "/quorate/settings/unresponsive_after")):
+            made = template(NO_USERS, "quorate.backup.store=s3://b/p", setting)
+            self.assertRegex(made.stderr, f"(?s)schema.*{named}")
+
+    def test_a_namespace_that_looks_like_a_truth_value_stays_a_name(self):
+        made = template(NO_USERS, "namespaceOverride=n", "metrics.enabled=true")
+        self.assertEqual(set(re.findall(r"^ +namespace: (.*)", made.stdout, re.MULTILINE)), {'"n"'})
+
     def test_two_renderings_are_equal(self):
         self.assertEqual(objects("auth.rbac.rootPassword=x"), objects("auth.rbac.rootPassword=x"))
 

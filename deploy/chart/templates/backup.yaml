@@ -7,7 +7,7 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: {{ $name }}-backup
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "quorate.labels" . | nindent 4 }}
     app.kubernetes.io/component: backup
@@ -112,7 +112,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ $name }}-backup
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "quorate.labels" . | nindent 4 }}
     app.kubernetes.io/component: backup
@@ -130,7 +130,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: {{ $name }}-backup
-  namespace: {{ $.Release.Namespace }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "quorate.labels" $ | nindent 4 }}
     {{- with .labels }}

@@ -17,7 +17,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: {{ include "quorate.name" $ }}{{ if not $embedded }}-etcd{{ end }}
-  namespace: {{ $.Release.Namespace }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "quorate.labels" $ | nindent 4 }}
     {{- with $policy.labels }}

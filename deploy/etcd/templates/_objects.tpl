@@ -1,7 +1,7 @@
 {{/* The objects that Quorate's own chart does not have, and what it lacks in its Services. */}}
 
 {{- define "etcd.metadata" -}}
-namespace: {{ .Release.Namespace }}
+namespace: {{ .Release.Namespace | quote }}
 labels:
   {{- toYaml .Owner.selector | nindent 2 }}
   app.kubernetes.io/component: etcd
@@ -89,7 +89,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:
   name: {{ $.Owner.name }}
-  namespace: {{ hasKey . "namespace" | ternary .namespace "monitoring" | default $.Release.Namespace }}
+  namespace: {{ hasKey . "namespace" | ternary .namespace "monitoring" | default $.Release.Namespace | quote }}
   labels: {{ merge dict (.additionalLabels | default dict) $.Owner.selector | toJson }}
 spec:
   namespaceSelector: {matchNames: [{{ quote $.Release.Namespace }}]}
@@ -104,7 +104,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
   name: {{ $.Owner.name }}{{ if $.Values.quorate.monitoring.rules.enabled }}-own{{ end }}
-  namespace: {{ .namespace | default $.Release.Namespace }}
+  namespace: {{ .namespace | default $.Release.Namespace | quote }}
   labels: {{ merge dict (.additionalLabels | default dict) $.Owner.selector | toJson }}
 spec:
   groups: [{name: {{ $.Owner.name }}, rules: {{ toJson .rules }}}]

@@ -15,7 +15,7 @@ apiVersion: v1
 kind: Secret
 metadata:
   name: {{ $secret }}
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "quorate.labels" . | nindent 4 }}
     app.kubernetes.io/component: etcd

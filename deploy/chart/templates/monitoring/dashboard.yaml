@@ -3,7 +3,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ include "quorate.name" . }}-dashboard
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "quorate.labels" . | nindent 4 }}
     {{- with .Values.quorate.monitoring.dashboard.labels }}
