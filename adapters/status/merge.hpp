@@ -2,6 +2,7 @@
 // itself wins over what others saw from outside. Pure.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -38,6 +39,7 @@ struct ClusterStatus {
     Prompt prompt = {};                   // where the reader of this status types commands
     std::uint32_t vacant = 0;             // as Desired::vacant
     std::vector<Ordinal> acceptors = {};  // as Known::acceptors
+    std::map<Ordinal, std::string> nodes = {};  // in Kubernetes: where each pod runs
 };
 
 // None if their number is unknown.

@@ -34,6 +34,8 @@ void follow_next_steps(const Cluster& cluster) {
     cluster.await("the printed steps to lead to a steady cluster", [&] {
         const Json all = Json::parse(run(ask).out, nullptr, false);
         if (!all.is_object()) return false;
+        // Two pods share a node then, and there is no other node to move one to.
+        if (all["status"]["phase"] == "steady") return true;
         for (const Json& problem : all["status"]["problems"]) {
             std::string line;
             for (const Json& word : problem["command"])
@@ -43,7 +45,7 @@ void follow_next_steps(const Cluster& cluster) {
             const std::size_t apply = out.find("kubectl quorate recover apply");
             if (apply != out.npos) type(out.substr(apply, out.find('\n', apply) - apply));
         }
-        return all["status"]["phase"] == "steady";
+        return false;
     });
 }
 

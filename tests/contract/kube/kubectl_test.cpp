@@ -295,6 +295,24 @@ TEST_F(KubectlQuorate, PauseChangesNothingIfTheReplicaCountHasJustChanged) {
     EXPECT_EQ(statefulset("one")["spec"]["replicas"], 5);
 }
 
+// The API server gives a claim a finalizer, and no controller is here to take it away.
+TEST_F(KubectlQuorate, APodWhoseClaimIsBeingDeletedIsNotPaused) {
+    make_statefulset("one");
+    std::ofstream(dir / "objects.json") << R"(
+        {"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": "default"}}
+        {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "data-one-1"},
+         "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}})";
+    must_kubectl({"apply", "--filename", dir / "objects.json"});
+    must_kubectl({"run", "one-1", "--image=none",
+                  "--labels=app.kubernetes.io/name=quorate,app.kubernetes.io/instance=one,"
+                  "app.kubernetes.io/component=agent"});
+    must_kubectl({"delete", "pvc", "data-one-1", "--wait=false"});
+    const Ran ran = quorate({"pause"});
+    EXPECT_EQ(ran.status, refused);
+    EXPECT_THAT(ran.err, HasSubstr("one-1 is being deleted"));
+    EXPECT_EQ(statefulset("one")["spec"]["replicas"], 3);
+}
+
 TEST_F(KubectlQuorate, WhatWouldLoseItsDataIsNotPaused) {
     for (const char* spec :
          {R"({"persistentVolumeClaimRetentionPolicy":{"whenScaled":"Delete"}})",

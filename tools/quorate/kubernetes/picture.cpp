@@ -85,6 +85,9 @@ Picture picture_of(const Json& statefulset, const std::vector<PodReply>& replies
     if (answers.empty() && desired > 0) status.phase = agent::Phase::unknown;
     status.prompt = agent::prompt_of_kubectl(spoken.name, spoken.flags);
     status.backup_step = agent::backup_step_in_pods;
+    for (const PodReply& one : replies)
+        if (const std::string node = text_field(one.pod.object, "/spec/nodeName"); !node.empty())
+            status.nodes[one.pod.ordinal] = node;
     return picture;
 }
 

@@ -8,6 +8,7 @@
 #include "tools/quorate/kubernetes/backup_store.hpp"
 #include "tools/quorate/kubernetes/causes.hpp"
 #include "tools/quorate/kubernetes/pod_rollout.hpp"
+#include "tools/quorate/kubernetes/risks.hpp"
 #include "tools/quorate/print/status_text.hpp"
 #include "tools/quorate/remote/forwarded_member.hpp"
 #include "tools/quorate/remote/growth.hpp"
@@ -19,6 +20,9 @@ namespace {
 kubectl::Picture whole_picture(const kubectl::Cluster& cluster) {
     kubectl::Picture seen =
         picture_of(cluster.statefulset(), cluster.ask_agents(), cluster.spoken());
+    // They come before the causes of an outage, because the step to take first comes last.
+    if (std::ranges::any_of(seen.status.members, agent::serves_clients))
+        add_risks(seen, cluster.get({"persistentvolumeclaims"}));
     add_causes(cluster, seen);
     add_pod_rollout(cluster, seen);
     return seen;

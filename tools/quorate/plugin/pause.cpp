@@ -5,6 +5,7 @@
 
 #include "adapters/json/text.hpp"
 #include "core/base/limits.hpp"
+#include "tools/quorate/kubernetes/risks.hpp"
 #include "tools/quorate/plugin/verbs.hpp"
 #include "tools/quorate/remote/cluster.hpp"
 
@@ -48,6 +49,12 @@ Result<void> pause(const CommonArguments& arguments) {
     }
     if (const std::string why = loses_data(cluster.statefulset()); !why.empty())
         return failure_of(FailureCause::refusal, cluster.name() + " cannot be paused: " + why);
+    const Json claims = QUORATE_TRY(cluster.get({"persistentvolumeclaims"}));
+    for (const Pod& pod : pods_whose_volume_goes(cluster.pods(), claims))
+        return failure_of(FailureCause::refusal,
+                          cluster.name() + " cannot be paused: the PersistentVolumeClaim of " +
+                              pod.name + " is being deleted, so its data would go with the pod; see " +
+                              cluster.command("status"));
     QUORATE_TRY(cluster.scale(cluster.statefulset(), 0,
                               {{replicas_before_pause, std::to_string(cluster.replicas())}}));
     std::cout << cluster.name() << " is pausing: its " << cluster.replicas()

@@ -4,6 +4,7 @@
 
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/base/word_for.hpp"
+#include "adapters/status/tolerance.hpp"
 #include "core/explain.hpp"
 #include "core/rules/etcd_versions.hpp"
 #include "core/rules/quorum.hpp"
@@ -40,38 +41,19 @@ std::string verdict_painted(const agent::ClusterStatus& status, Colour colour) {
     return painted(word_for(phase), is_grave ? "31" : "33", colour);
 }
 
-// How many servers may fail before the record has no majority. Without one, no etcd is started.
-std::size_t spare_acceptors(const agent::ClusterStatus& status) {
-    const auto answers = [&](const MemberReport& member) {
-        return member.agent && std::ranges::count(status.acceptors, member.ordinal) > 0;
-    };
-    const auto answering = static_cast<std::size_t>(std::ranges::count_if(status.members, answers));
-    return answering - std::min<std::size_t>(answering, quorum(status.acceptors.size()));
-}
-
-// A member whose role is not known may vote, and a voter of no replica may be down.
 std::string service_summary(const agent::ClusterStatus& status) {
-    std::size_t serving = 0, serving_voters = 0, voters = 0;
-    for (const MemberReport& member : status.members) {
-        const bool serves = member.ready || member.serves_without_agent;
-        const bool may_vote = member.role == agent::Role::voter ||
-                              (member.role == agent::Role::none && member.member_id != MemberId{});
-        serving += serves ? 1 : 0;
-        voters += may_vote ? 1 : 0;
-        serving_voters += serves && member.role == agent::Role::voter ? 1 : 0;
-    }
-    for (const agent::OtherMember& other : status.other_members)
-        voters += other.role == agent::Role::learner ? 0 : 1;
+    const auto serving = static_cast<std::size_t>(std::ranges::count_if(
+        status.members,
+        [](const MemberReport& member) { return member.ready || member.serves_without_agent; }));
     const std::size_t replicas = std::max<std::size_t>(desired_of(status).size(), serving);
     const std::string count = std::to_string(serving) + " of " + std::to_string(replicas) +
                               (serving == 1 ? " serves" : " serve");
-    if (serving_voters < quorum(voters)) return count;
-    std::size_t spare = serving_voters - quorum(voters);
-    if (!status.acceptors.empty()) spare = std::min(spare, spare_acceptors(status));
+    const auto spare = agent::tolerance_of(status).nodes;
+    if (!spare) return count;
     return count + ", " +
-           (spare == 0   ? "none"
-            : spare == 1 ? "one"
-                         : std::to_string(spare)) +
+           (*spare == 0   ? "none"
+            : *spare == 1 ? "one"
+                          : std::to_string(*spare)) +
            " may fail";
 }
 
