@@ -36,9 +36,9 @@ struct ClusterStatus {
     std::optional<Ordinal> backup_replica = {};  // whose agent runs the backup
     std::string backup_step = {};                // how to turn it on, while there is none
 
-    Prompt prompt = {};                   // where the reader of this status types commands
-    std::uint32_t vacant = 0;             // as Desired::vacant
-    std::vector<Ordinal> acceptors = {};  // as Known::acceptors
+    Prompt prompt = {};                         // where the reader of this status types commands
+    std::uint32_t vacant = 0;                   // as Desired::vacant
+    std::vector<Ordinal> acceptors = {};        // as Known::acceptors
     std::map<Ordinal, std::string> nodes = {};  // in Kubernetes: where each pod runs
 };
 

@@ -72,6 +72,53 @@ TEST_F(Copies, OfTwoVolumesThatComeBackTogetherOverwriteNoNewerOne) {
     cluster().await_steady(3);
 }
 
+// As after a restore of all machines: the record has gone back together with the volumes.
+TEST_F(Copies, ThatAreBehindTheBackupAreRebuiltFromOnlyAfterAWarning) {
+    form();
+    const std::string store = copies / "store";
+    fs::create_directory(store);
+    ASSERT_EQ(cluster().command({"backup", "enable", store}).status, 0);
+    stop_writing_and_settle(3);
+    const fs::path home = cluster().layout().home();
+    cluster().stop_all();
+    ASSERT_EQ(run({"cp", "-a", home, copies / "earlier"}).status, 0);
+    cluster().start();
+    cluster().await_steady(3);
+    const std::string last = std::to_string(cluster().put("later", "value").value);
+    cluster().await("the backup of that write", [&] {
+        return run({quorate_binary(), "backup", "get", store, "--revision", last, "--to",
+                    copies / "got.db"})
+                   .status == 0;
+    });
+    cluster().stop_all();
+    for (const int i : {0, 1, 2}) {
+        const fs::path server = cluster().server(i).root();
+        fs::remove_all(server);
+        ASSERT_EQ(run({"cp", "-a", copies / "earlier" / server.filename(), server}).status, 0);
+        if (i > 0) fs::remove_all(cluster().volume(i));
+    }
+    cluster().start();
+    std::string plan;
+    cluster().await("a plan", [&] {
+        plan = cluster().command({"recover", "plan"}).out;
+        return plan.find("recover apply") != plan.npos;
+    });
+    ASSERT_NE(plan.find("WILL BE LOST. The backup reaches revision " + last), plan.npos) << plan;
+
+    fs::rename(store, store + "-away");
+    plan = cluster().command({"recover", "plan"}).out;
+    EXPECT_NE(plan.find("the backup may have more, and was not compared"), plan.npos) << plan;
+    fs::rename(store + "-away", store);
+
+    const Ran planned = cluster().command({"restore", "plan", store, "--output", "json"});
+    const std::string id = nlohmann::json::parse(planned.out)["plan_id"];
+    ASSERT_EQ(cluster().command({"restore", "apply", "--approve", id}).status, 0);
+    EXPECT_EQ(
+        std::get<std::vector<std::string>>(cluster().serving_client()->keys("later", seconds(30)))
+            .size(),
+        1U);
+}
+
 TEST_F(Copies, TakeNoCommandsForTheOriginal) {
     form();
     std::vector<pid_t> before;

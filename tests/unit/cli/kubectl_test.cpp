@@ -186,7 +186,8 @@ Picture picture_with_risks(const Words& nodes, const Words& deleted = {}) {
     Json claims = {{"items", Json::array()}};
     for (const std::string& pod : deleted)
         claims["items"].push_back(
-            {{"metadata", {{"name", "data-" + pod}, {"deletionTimestamp", "2027-01-01T00:00:00Z"}}}});
+            {{"metadata",
+              {{"name", "data-" + pod}, {"deletionTimestamp", "2027-01-01T00:00:00Z"}}}});
     Json sized = statefulset;
     sized["spec"]["replicas"] = size;
     Picture picture = picture_of(sized, replies, db);
@@ -200,10 +201,14 @@ std::string summary_of(const Picture& picture) {
 }
 
 TEST(KubectlRisks, WhatMayFailIsCountedInNodes) {
-    EXPECT_EQ(summary_of(picture_with_risks({"a", "b", "c"})), "healthy: 3 of 3 serve, one may fail");
-    EXPECT_EQ(summary_of(picture_with_risks({"a", "b", "a"})), "steady: 3 of 3 serve, none may fail");
-    EXPECT_EQ(summary_of(picture_with_risks({"a", "a", "b", "b", "c"})), "healthy: 5 of 5 serve, one may fail");
-    EXPECT_EQ(summary_of(picture_with_risks({"a", "a", "a", "b", "c"})), "steady: 5 of 5 serve, none may fail");
+    EXPECT_EQ(summary_of(picture_with_risks({"a", "b", "c"})),
+              "healthy: 3 of 3 serve, one may fail");
+    EXPECT_EQ(summary_of(picture_with_risks({"a", "b", "a"})),
+              "steady: 3 of 3 serve, none may fail");
+    EXPECT_EQ(summary_of(picture_with_risks({"a", "a", "b", "b", "c"})),
+              "healthy: 5 of 5 serve, one may fail");
+    EXPECT_EQ(summary_of(picture_with_risks({"a", "a", "a", "b", "c"})),
+              "steady: 5 of 5 serve, none may fail");
 }
 
 TEST(KubectlRisks, AFollowerIsToLeaveTheNodeThatHasTheQuorum) {

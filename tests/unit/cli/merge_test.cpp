@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "adapters/status/status_json.hpp"
+#include "core/rules/backup/witness.hpp"
 #include "tests/unit/cli/healthy_agents.hpp"
 #include "tools/quorate/print/status_text.hpp"
 #include "tools/quorate/remote/agents.hpp"
@@ -63,10 +64,17 @@ TEST(Merge, APlanNamesTheRevisionOfASurvivorOnlyIfItsEtcdAnswers) {
               "survivors, best first:\n"
               "  replica 0  revision 5  term 2  index 9\n"
               "  replica 2  revision unknown (no answer from its etcd)  term 2  index 8\n");
-    EXPECT_NE(render_possible_loss(plan, members).find("any after revision 5 may be lost"),
-              std::string::npos);
-    plan.survivors.erase(plan.survivors.begin());
-    EXPECT_EQ(render_possible_loss(plan, members).find("revision"), std::string::npos);
+}
+
+TEST(RebuildLoss, IsNoneOnlyIfEveryWitnessAgrees) {
+    const Revision five{5}, six{6};
+    EXPECT_EQ(loss_of_rebuild({false, five, true, five}), RebuildLoss::none);
+    EXPECT_EQ(loss_of_rebuild({false, std::nullopt, false}), RebuildLoss::none);
+    EXPECT_EQ(loss_of_rebuild({false, five, true, six}), RebuildLoss::certain);
+    EXPECT_EQ(loss_of_rebuild({true, five, true, six}), RebuildLoss::certain);
+    EXPECT_EQ(loss_of_rebuild({true, six, true, five}), RebuildLoss::possible);
+    EXPECT_EQ(loss_of_rebuild({false, five, true, std::nullopt}), RebuildLoss::unknown);
+    EXPECT_EQ(loss_of_rebuild({false, std::nullopt, true, five}), RebuildLoss::unknown);
 }
 
 TEST(Merge, OwnNewsWinOverWhatOthersSaw) {

@@ -12,7 +12,8 @@ std::string claim_of(const Pod& pod) { return "data-" + pod.name; }
 
 StepAction deletion_of(const std::string& pod, const Picture& picture) {
     Words words{"kubectl", "delete", "pod", pod};
-    words.insert(words.end(), picture.status.prompt.flags.begin(), picture.status.prompt.flags.end());
+    words.insert(words.end(), picture.status.prompt.flags.begin(),
+                 picture.status.prompt.flags.end());
     return agent::program_action(std::move(words));
 }
 
@@ -21,7 +22,8 @@ void add_volumes_that_go(Picture& picture, const std::vector<Pod>& going) {
     for (const Pod& pod : going) {
         NextStep step{"keep this pod running until " + going.front().name + " has a new volume"};
         if (agent::tolerance_of(picture.status).members.value_or(0) == 0)
-            step = {"keep this pod running, and see that there is a backup: no member may fail now"};
+            step = {
+                "keep this pod running, and see that there is a backup: no member may fail now"};
         else if (&pod == &going.front())
             step = {"let it go now, while the others serve", deletion_of(pod.name, picture)};
         picture.status.problems.push_back(
@@ -41,14 +43,16 @@ void add_node_with_quorum(Picture& picture) {
     const auto follower = std::ranges::find_if(status.members, [&](const MemberReport& member) {
         return !member.leader && std::ranges::count(together, member.ordinal) > 0;
     });
-    const std::string pod = status.prompt.statefulset + "-" + std::to_string(follower->ordinal.value);
+    const std::string pod =
+        status.prompt.statefulset + "-" + std::to_string(follower->ordinal.value);
     picture.status.problems.push_back(
         {.topic = Topic::replica,
          .what = named(together) + " run on the node " + status.nodes.at(together.front()) +
                  ", so the quorum fails with that node",
          .doing = "leaves it to Kubernetes where a pod runs",
-         .next_step = {"see that another node can run " + pod + " and mount its volume, then move it",
-                       deletion_of(pod, picture)}});
+         .next_step = {
+             "see that another node can run " + pod + " and mount its volume, then move it",
+             deletion_of(pod, picture)}});
 }
 
 }  // namespace

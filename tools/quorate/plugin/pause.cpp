@@ -53,7 +53,8 @@ Result<void> pause(const CommonArguments& arguments) {
     for (const Pod& pod : pods_whose_volume_goes(cluster.pods(), claims))
         return failure_of(FailureCause::refusal,
                           cluster.name() + " cannot be paused: the PersistentVolumeClaim of " +
-                              pod.name + " is being deleted, so its data would go with the pod; see " +
+                              pod.name +
+                              " is being deleted, so its data would go with the pod; see " +
                               cluster.command("status"));
     QUORATE_TRY(cluster.scale(cluster.statefulset(), 0,
                               {{replicas_before_pause, std::to_string(cluster.replicas())}}));

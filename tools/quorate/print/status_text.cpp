@@ -363,17 +363,6 @@ std::string render_survivors(const RecoveryPlan& plan, const MemberReports& memb
     return text;
 }
 
-// etcd keeps no time with a write, and the agents do not note when a revision came.
-std::string render_possible_loss(const RecoveryPlan& plan, const MemberReports& members) {
-    const std::string text = "acknowledged writes: ";
-    if (!plan.may_lose)
-        return text + "none will be lost; the most up-to-date surviving replica has all of them\n";
-    const auto revision = revision_of(plan.survivors.front().ordinal, members);
-    if (!revision) return text + "may be lost if they exist only on lost or unreachable replicas\n";
-    return text + "any after revision " + std::to_string(revision->value) +
-           " may be lost; when that revision was written is unknown\n";
-}
-
 std::string render_backup(const agent::ClusterStatus& status) {
     const agent::BackupReport& backup = status.backup;
     const agent::BackupProgress& progress = backup.progress;

@@ -62,8 +62,6 @@ std::string render_set_aside(const MemberReports& members);
 std::optional<Revision> revision_of(Ordinal replica, const MemberReports& members);
 // A line for each survivor of a plan to rebuild the cluster.
 std::string render_survivors(const RecoveryPlan& plan, const MemberReports& members);
-// Which acknowledged writes that rebuild may lose.
-std::string render_possible_loss(const RecoveryPlan& plan, const MemberReports& members);
 
 // Whether any of these members has a control plane beside its etcd.
 bool any_control_plane(const MemberReports& members);

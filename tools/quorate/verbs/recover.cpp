@@ -5,6 +5,8 @@
 #include <iostream>
 
 #include <nlohmann/json.hpp>
+#include "adapters/base/word_for.hpp"
+#include "adapters/base/wording.hpp"
 #include "adapters/status/status_json.hpp"
 #include "core/rules/quorum.hpp"
 #include "tools/cli/duration.hpp"
@@ -14,6 +16,7 @@
 #include "tools/quorate/remote/agents.hpp"
 #include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/remote/target.hpp"
+#include "tools/quorate/restore/rebuild_loss.hpp"
 #include "tools/quorate/salvage.hpp"
 #include "tools/quorate/salvage_plan.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
@@ -107,9 +110,9 @@ std::string named_or_none(const std::vector<Ordinal>& replicas) {
     return replicas.empty() ? "none" : named(replicas);
 }
 
-// `apply`: the command that carries it out, without its token.
+// `loss`: from render_loss(). `apply`: the command that carries it out, without its token.
 std::string render_offer(const agent::RecoveryOffer& offer, const MemberReports& members,
-                         const std::string& apply) {
+                         const std::string& loss, const std::string& apply) {
     const RecoveryPlan& plan = offer.plan;
     std::string text = render_survivors(plan, members);
     text += "volumes lost: " + named_or_none(plan.gone) + "\n";
@@ -122,7 +125,7 @@ std::string render_offer(const agent::RecoveryOffer& offer, const MemberReports&
     if (offer.no_contact_for && !silent.empty())
         text += "the best survivor has had no contact with them for up to " +
                 kubectl::age_text(*offer.no_contact_for) + "\n";
-    text += render_possible_loss(plan, members);
+    text += loss;
     text += "revision is raised by: " + std::to_string(plan.bump.value) +
             "; watches end, and their clients list again\n";
     text += render_set_aside(members) + "\n";
@@ -139,8 +142,13 @@ std::string render_offer(const agent::RecoveryOffer& offer, const MemberReports&
            ":\n  " + apply + " --approve " + plan.token + "\n";
 }
 
-nlohmann::json json_of_plan(const agent::RecoveryOffer& offer, const MemberReports& members) {
+nlohmann::json json_of_plan(const agent::RecoveryOffer& offer, const MemberReports& members,
+                            const RebuildWitnesses& witnesses) {
     nlohmann::json json = json_of(offer);
+    const RebuildLoss loss = loss_of_rebuild(witnesses);
+    json["loss"] = word_for(loss);
+    json["may_lose"] = loss != RebuildLoss::none;
+    json["backup_revision"] = witnesses.backup ? nlohmann::json(witnesses.backup->value) : nullptr;
     for (std::size_t i = 0; i < offer.plan.survivors.size(); ++i) {
         const auto revision = revision_of(offer.plan.survivors[i].ordinal, members);
         json["survivors"][i]["revision"] = revision ? nlohmann::json(revision->value) : nullptr;
@@ -148,13 +156,10 @@ nlohmann::json json_of_plan(const agent::RecoveryOffer& offer, const MemberRepor
     return json;
 }
 
-// What a rebuild does not use, although it may have the writes that the rebuild would lose.
-std::string render_other_sources(const agent::RecoveryOffer& offer,
-                                 const agent::BackupReport& backup, const Remote& target) {
-    if (offer.unusable.empty() && backup.store.empty()) return "";
-    const std::string key = backup.encrypted ? " --identity PRIVATE-KEY-FILE" : "";
-    return std::string(offer.unusable.empty() ? "The backup" : "A volume that is left out") +
-           " may hold later writes than any survivor. To compare their revisions:\n  " +
+// `key`: the option that an encrypted backup needs.
+std::string render_left_out(const std::string& key, const Remote& target) {
+    return "A volume that is left out may hold later writes than any survivor. To compare their "
+           "revisions:\n  " +
            target.command("recover plan", " --salvage" + key) +
            "\nIf none is higher than the best survivor's, use the plan below.\n\n";
 }
@@ -176,10 +181,16 @@ Result<void> plan(const RecoverArguments& arguments) {
                                       target->command("status"));
         add_other_volumes(*offer, status);
         offer->no_contact_for = no_contact_for(replies, offer->plan);
-        if (printed(arguments.format, json_of_plan(*offer, status.members))) return {};
-        if (offer->plan.may_lose) std::cout << render_other_sources(*offer, status.backup, *target);
-        std::cout << with_names(
-                         render_offer(*offer, status.members, target->command("recover apply")))
+        const RebuildEvidence evidence = ask_witnesses(*target, offer->plan, status);
+        if (printed(arguments.format, json_of_plan(*offer, status.members, evidence.witnesses)))
+            return {};
+        const std::string key = status.backup.encrypted ? " --identity PRIVATE-KEY-FILE" : "";
+        if (offer->plan.may_lose && !offer->unusable.empty())
+            std::cout << render_left_out(key, *target);
+        const std::string loss = render_loss(
+            evidence, target->command("restore plan " + as_word(status.backup.store), key));
+        std::cout << with_names(render_offer(*offer, status.members, loss,
+                                             target->command("recover apply")))
                   << std::flush;
         return {};
     }
