@@ -14,7 +14,7 @@ std::size_t spare_acceptors(const ClusterStatus& status) {
         return member.agent && std::ranges::count(status.acceptors, member.ordinal) > 0;
     };
     const auto answering = static_cast<std::size_t>(std::ranges::count_if(status.members, answers));
-    return answering - std::min<std::size_t>(answering, quorum(status.acceptors.size()));
+    return answering - std::min<std::size_t>(answering, quorate::quorum(status.acceptors.size()));
 }
 
 // The largest group first.
@@ -48,8 +48,8 @@ Tolerance tolerance_of(const ClusterStatus& status) {
     }
     for (const OtherMember& other : status.other_members)
         voters += other.role == Role::learner ? 0 : 1;
-    if (serving.size() < quorum(voters)) return {};
-    std::size_t spare = serving.size() - quorum(voters);
+    if (serving.size() < quorate::quorum(voters)) return {};
+    std::size_t spare = serving.size() - quorate::quorum(voters);
     if (!status.acceptors.empty()) spare = std::min(spare, spare_acceptors(status));
 
     const auto groups = by_node(serving, status);

@@ -429,9 +429,11 @@ class FirstStart {
         consensus::SharedState& state = acceptor.accepted->state;
         admit({options_.name, id_, {}}, state);
         state.files = QUORATE_TRY(shared_files_of(texts_of(config)));
-        QUORATE_TRY(fill_directory(layout_, [&](const machine::Layout& filled) {
-            return write_server(filled, {*server_with_id(state, id_), options_}, acceptor);
-        }));
+        const auto fill = [&](const machine::Layout& filled) -> Result<void> {
+            QUORATE_TRY(write_server(filled, {*server_with_id(state, id_), options_}, acceptor));
+            return start_.stage_data ? start_.stage_data(filled) : Result<void>();
+        };
+        QUORATE_TRY(fill_directory(layout_, fill));
         return StartOutcome::founded;
     }
 

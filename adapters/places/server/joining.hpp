@@ -8,6 +8,7 @@
 
 #include "adapters/machine/layout.hpp"
 #include "adapters/places/machine/shared_config.hpp"
+#include "adapters/places/server/directory.hpp"
 #include "adapters/servers/local_files.hpp"
 #include "adapters/servers/token.hpp"
 #include "core/model/policy.hpp"
@@ -21,6 +22,8 @@ struct ServerStart {
     bool founds = false;
     bool starts_over = false;
     Span patience;  // for other machines that are to found the cluster, or to answer
+    // Called for a new cluster before its directory is in place, to give it data.
+    WriteDirectory stage_data = {};
     std::optional<ReplicaAddress> member = {};  // if the unit of its owner configures etcd
     // Called with the members of an adopted cluster before it is asked to list this one. Blocks.
     std::function<Result<void>(const std::vector<ReplicaAddress>&)> check_members = {};

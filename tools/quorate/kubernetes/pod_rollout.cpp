@@ -94,7 +94,7 @@ void add_pod_rollout(const Cluster& cluster, Picture& picture) {
         add(waiting_pod(cluster, pod));
     for (const Pod& pod : cluster.pods())
         add(stuck_pod(cluster, pod));
-    // A person who may not read Services still gets the rest.
+    // Without the right to read Services, status still shows the rest.
     if (const auto change = unfinished_change(cluster).value_or(std::nullopt))
         add(finding_of(cluster, *change));
     if (status.phase == agent::Phase::steady && pods_remain_to_be_replaced(cluster))

@@ -73,7 +73,7 @@ void add_risks(Picture& picture, const Result<Json>& claims) {
             {.topic = Topic::replica,
              .what = "it is unknown whether a volume is being deleted: " + claims.error().what,
              .doing = "does not call the cluster healthy without knowing that",
-             .next_step = {"repeat this as a user who may list persistentvolumeclaims"}});
+             .next_step = {"repeat this with the right to list persistentvolumeclaims"}});
     std::vector<Pod> pods;
     for (const PodReport& report : picture.pods)
         pods.push_back(report.pod);

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "adapters/machine/layout.hpp"
+#include "core/base/instant.hpp"
 #include "tools/cli/failure.hpp"
 
 namespace quorate::cli {
