@@ -40,7 +40,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: q-backup
-  namespace: ns
+  namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
@@ -81,7 +81,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: q-config
-  namespace: ns
+  namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
@@ -130,7 +130,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: q-backup
-  namespace: ns
+  namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
@@ -156,7 +156,7 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: q-backup
-  namespace: ns
+  namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
@@ -265,7 +265,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
   name: q
-  namespace: ns
+  namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
@@ -472,7 +472,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
   name: q
-  namespace: ns
+  namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q

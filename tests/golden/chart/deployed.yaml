@@ -6,7 +6,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: q-etcd
-  namespace: ns
+  namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
@@ -57,7 +57,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: q-etcd
-  namespace: ns
+  namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
@@ -86,7 +86,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: q-etcd-headless
-  namespace: ns
+  namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
@@ -118,7 +118,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: q-etcd
-  namespace: ns
+  namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q

@@ -67,7 +67,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: q-etcd
-  namespace: ns
+  namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
@@ -138,7 +138,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: q-config
-  namespace: ns
+  namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
@@ -177,7 +177,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: q-etcd
-  namespace: ns
+  namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
@@ -204,7 +204,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: q-etcd-headless
-  namespace: ns
+  namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
@@ -234,7 +234,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: q-etcd
-  namespace: ns
+  namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q

@@ -6,7 +6,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: q
-  namespace: ns
+  namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
@@ -59,7 +59,7 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: q
-  namespace: ns
+  namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
@@ -81,7 +81,7 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: q
-  namespace: ns
+  namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
@@ -94,7 +94,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: q-config
-  namespace: ns
+  namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
@@ -134,7 +134,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: q
-  namespace: ns
+  namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
@@ -200,7 +200,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: q
-  namespace: ns
+  namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
@@ -214,7 +214,7 @@ roleRef:
 subjects:
   - kind: ServiceAccount
     name: q
-    namespace: ns
+    namespace: "ns"
 ---
 # Source: quorate/templates/services.yaml
 # Publishes each pod in DNS before it is ready, because members must find each other to become ready.
@@ -222,7 +222,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: q-headless
-  namespace: ns
+  namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
@@ -258,7 +258,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: q
-  namespace: ns
+  namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
@@ -282,7 +282,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: q
-  namespace: ns
+  namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q

@@ -6,7 +6,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: q
-  namespace: ns
+  namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
@@ -77,7 +77,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: q-rollout
-  namespace: ns
+  namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
@@ -106,7 +106,7 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: q
-  namespace: ns
+  namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
@@ -128,7 +128,7 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: q
-  namespace: ns
+  namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
@@ -141,7 +141,7 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: q-rollout
-  namespace: ns
+  namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
@@ -154,7 +154,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: q-config
-  namespace: ns
+  namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
@@ -196,7 +196,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: q
-  namespace: ns
+  namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
@@ -262,7 +262,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: q-rollout
-  namespace: ns
+  namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
@@ -293,7 +293,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: q
-  namespace: ns
+  namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
@@ -307,14 +307,14 @@ roleRef:
 subjects:
   - kind: ServiceAccount
     name: q
-    namespace: ns
+    namespace: "ns"
 ---
 # Source: quorate/templates/stuck-pods.yaml
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: q-rollout
-  namespace: ns
+  namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
@@ -328,7 +328,7 @@ roleRef:
 subjects:
   - kind: ServiceAccount
     name: q-rollout
-    namespace: ns
+    namespace: "ns"
 ---
 # Source: quorate/templates/services.yaml
 # Publishes each pod in DNS before it is ready, because members must find each other to become ready.
@@ -336,7 +336,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: q-headless
-  namespace: ns
+  namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
@@ -372,7 +372,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: q
-  namespace: ns
+  namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
@@ -396,7 +396,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: q
-  namespace: ns
+  namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
@@ -598,8 +598,8 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: q-r144ecafae
-  namespace: ns
+  name: q-r070f52466
+  namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q

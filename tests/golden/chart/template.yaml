@@ -19,7 +19,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: q-config
-  namespace: ns
+  namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q

@@ -6,7 +6,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: q
-  namespace: ns
+  namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
@@ -57,7 +57,7 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: q
-  namespace: ns
+  namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
@@ -70,7 +70,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: q-config
-  namespace: ns
+  namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
@@ -110,7 +110,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: q
-  namespace: ns
+  namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
@@ -176,7 +176,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: q
-  namespace: ns
+  namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
@@ -190,7 +190,7 @@ roleRef:
 subjects:
   - kind: ServiceAccount
     name: q
-    namespace: ns
+    namespace: "ns"
 ---
 # Source: quorate/templates/services.yaml
 # Publishes each pod in DNS before it is ready, because members must find each other to become ready.
@@ -198,7 +198,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: q-headless
-  namespace: ns
+  namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
@@ -234,7 +234,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: q
-  namespace: ns
+  namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
@@ -258,7 +258,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: q
-  namespace: ns
+  namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
