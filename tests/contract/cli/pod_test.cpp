@@ -96,11 +96,13 @@ TEST_F(Pod, WithoutARunningEtcdEndsOnlyWithItsFourthKilledAgent) {
     Process outer(in_container(quorate({"--config", config()})), log);
     // An agent that is killed while it starts may leave a helper program, which would then be taken
     // for the next agent. So each one is killed once it waits for the API server.
-    for (const char* start : {"", "again in 200 ms", "again in 400 ms", "again in 800 ms"}) {
+    for (std::size_t kills = 0, since = 0; kills < 4; ++kills) {
         ASSERT_TRUE(eventually([&] {
             const std::string text = text_of(log);
-            return text.find("retrying", text.find(start)) != std::string::npos;
+            const std::size_t start = kills == 0 ? 0 : text.find("restarting in", since);
+            return text.find("retrying", start) != std::string::npos;
         })) << text_of(log);
+        since = text_of(log).size();
         const pid_t agent = child_of(child_of(outer.pid()));
         ASSERT_GT(agent, 0);
         ::kill(agent, SIGKILL);
