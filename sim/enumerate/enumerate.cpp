@@ -204,6 +204,7 @@ class Enumeration {
         ++of.lives;
         of.took += verdict.faults_at_commands > 0 ? 1 : 0;
         of.parked += verdict.ending == Ending::parked ? 1 : 0;
+        report_.gaps += verdict.ending == Ending::gap ? 1 : 0;
         if (verdict.good()) return;
         ++of.failed;
         report_.failures.push_back({life, verdict});
@@ -244,13 +245,14 @@ std::string text_of(const EnumerateReport& report) {
         took += cell.took;
         parked += cell.parked;
     }
+    const char* outcome = !report.failures.empty() ? "FAIL" : report.gaps > 0 ? "GAP" : "PASS";
     char line[256];
     std::snprintf(line, sizeof line,
                   "%s %" PRIu64 " commands, %zu combinations of scenario and fault, %" PRIu64
                   " lives (the fault took effect in %" PRIu64 "), %zu failed, %" PRIu64
                   " parked for a proven reason, digest=%016" PRIx64,
-                  report.failures.empty() ? "PASS" : "FAIL", report.boundaries, report.cells.size(),
-                  report.lives, took, report.failures.size(), parked, report.digest);
+                  outcome, report.boundaries, report.cells.size(), report.lives, took,
+                  report.failures.size(), parked, report.digest);
     return line;
 }
 

@@ -75,6 +75,7 @@ struct BoundaryFailure {
 };
 struct EnumerateReport {
     std::vector<BoundaryCell> cells;
+    std::uint64_t gaps = 0;  // lives that ended in a known gap
     std::vector<BoundaryFailure> failures;
     std::uint64_t boundaries = 0;
     std::uint64_t lives = 0;

@@ -1,6 +1,5 @@
-// The faults of the simulator, one row each: family and class, how a scenario writes it, how
-// long it may last, and which promises it may excuse. A fault that is not in this table cannot be
-// drawn, written or ended.
+// The faults of the simulator, one row each: family and class, how a scenario writes it, and how
+// long it may last. A fault that is not in this table cannot be drawn, written or ended.
 #pragma once
 
 #include <cstddef>
@@ -174,7 +173,6 @@ struct FaultKind {
     Span lasts_most;          // 0: it has no duration
     std::uint32_t least = 0;  // of its number
     std::uint32_t most = 0;
-    const char* excuses = "";  // ids of the promises that it may excuse; empty: none
 };
 const FaultKind& kind_of(Fault fault);
 

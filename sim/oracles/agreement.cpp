@@ -19,14 +19,14 @@ Agreement::Progress Agreement::progress_of(const consensus::Acceptor& acceptor) 
 }
 
 void Agreement::loaded(const consensus::Acceptor& acceptor) {
-    acceptor_was_rolled_back_ |= progress_of(acceptor) < synced_[acceptor.name.id];
+    if (progress_of(acceptor) < synced_[acceptor.name.id]) rolled_back_at_ = world_.kernel.now;
     // A volume from before a give-up comes back in the place of one that took part in it.
     const auto was_successor = [&](const consensus::AcceptorName& name) {
         return name.replica == acceptor.name.replica && name != acceptor.name;
     };
-    acceptor_was_rolled_back_ |= acceptor.accepted &&
-                                 acceptor.accepted->rank.give_ups < newest_.rank.give_ups &&
-                                 std::ranges::any_of(newest_.acceptors, was_successor);
+    if (acceptor.accepted && acceptor.accepted->rank.give_ups < newest_.rank.give_ups &&
+        std::ranges::any_of(newest_.acceptors, was_successor))
+        rolled_back_at_ = world_.kernel.now;
     growth_[acceptor.name.id] =
         acceptor.accepted ? growth_of(*acceptor.accepted) : consensus::GrowthCounts{};
 }
@@ -54,14 +54,16 @@ bool Agreement::chosen(std::uint8_t o, const consensus::Proposal& proposal) {
     const bool is_give_up = proposal.rank.give_ups != newest_.rank.give_ups;
     const bool loses = index <= index_before_round_[o] || is_rival;
     if (!loses && index <= newest_.rank.index && !is_give_up) return false;
-    if (loses && !acceptor_was_rolled_back_ && !is_give_up)
+    const bool was_rolled_back = world_.oracles.lasts(rolled_back_at_);
+    if (loses && !findings_.excused(Excuse::given_up, "S26", is_give_up) &&
+        !findings_.excused(Excuse::old_acceptor, "S26", was_rolled_back))
         findings_.report("S26", name(o) + " has proposal " + std::to_string(index) +
                                     " chosen, which does not continue proposal " +
                                     std::to_string(newest_.rank.index));
     findings_.counts.give_ups += is_give_up ? 1 : 0;
     // Rounds of a server that went on alone raise the index, and leave the record as old as it was.
     const bool may_be_older =
-        (is_give_up || acceptor_was_rolled_back_) && revision_of(proposal) <= revision_of(newest_);
+        (is_give_up || was_rolled_back) && revision_of(proposal) <= revision_of(newest_);
     went_back_ = (loses || may_be_older) && proposal.state.record != newest_.state.record;
     if (loses) index_before_round_.fill(0);
     newest_ = proposal;

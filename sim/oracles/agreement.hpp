@@ -33,7 +33,7 @@ class Agreement : private PartOfOracles {
     std::array<std::uint64_t, Network::size> index_before_round_{};
     std::map<consensus::AcceptorId, Progress> synced_;
     std::map<consensus::AcceptorId, consensus::GrowthCounts> growth_;
-    bool acceptor_was_rolled_back_ = false;
+    Instant rolled_back_at_;  // when an acceptor last started with less than it had
     bool went_back_ = false;
 };
 

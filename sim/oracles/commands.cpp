@@ -1,6 +1,7 @@
 // Checks each command at the instant when it is carried out, with full knowledge of all volumes,
 // the record and the holder of the lease.
 #include <algorithm>
+#include <utility>
 
 #include "core/explain.hpp"
 #include "sim/oracles/oracles.hpp"
@@ -20,7 +21,8 @@ bool is_upkeep(const CommandBody& body) {
 // S16: no two commands of an agent have the same number, because answers to an earlier life may
 // still arrive. S21: no agent acts in a hot loop.
 void Oracles::issued(std::uint8_t agent, const Command& command) {
-    if (command.id <= last_command_[agent])
+    const bool is_reused = command.id <= std::exchange(last_issued_[agent], command.id);
+    if (is_reused && !excused(Excuse::lost_journal, "S16", last_command_[agent] < command.id))
         report("S16",
                name(Ordinal{agent}) + " reuses command number " + std::to_string(command.id.value));
     last_command_[agent] = command.id;
@@ -67,7 +69,8 @@ void Oracles::check_restraint(std::uint8_t agent, const Command& command) {
 }
 
 void Oracles::restarting_beside(std::uint8_t o, std::uint8_t other) {
-    if (!world_.cluster.serves(o) || record_was_changed_) return;
+    if (!world_.cluster.serves(o) || excused(Excuse::lost_record, "S27", record_is_in_doubt()))
+        return;
     report("S27", name(Ordinal{o}) + " changes hands while " + name(Ordinal{other}) + " does");
 }
 
@@ -167,7 +170,8 @@ void Oracles::writing(std::uint8_t agent, const WriteRecord& write) {
     const bool approved =
         std::find(approved_.begin(), approved_.end(),
                   Approval{now->epoch, order.survivor, order.position}) != approved_.end();
-    if (is_next && !approved && world_.store.desired.size() != 1 && !scaled_lately())
+    if (is_next && !approved && world_.store.desired.size() != 1 &&
+        !excused(Excuse::just_scaled, "S7", scaled_lately()))
         report("S7", "no person approved the rebuild from " + name(order.survivor));
 }
 
@@ -191,8 +195,10 @@ void Oracles::rebuilding(std::uint8_t o, const RebuildEtcd& how) {
         const bool visible = world_.network.linked(o, other) &&
                              world_.network.linked_since(o, other) + unknowable < world_.kernel.now;
         const Process& p = world_.cluster.process(other);
-        if (other != o && visible && old != nullptr && old->cluster == volume.data->cluster &&
-            p.answers() && p.up_since + unknowable < world_.kernel.now)
+        if (other == o || old == nullptr || old->cluster != volume.data->cluster || !p.answers())
+            continue;
+        const bool is_known = visible && p.up_since + unknowable < world_.kernel.now;
+        if (!excused(Excuse::vouched_down, "S3", !is_known))
             report("S3", name(Ordinal{o}) + " is rebuilt while " + name(Ordinal{other}) +
                              " still runs in the previous epoch");
     }
@@ -202,9 +208,9 @@ void Oracles::rebuilding(std::uint8_t o, const RebuildEtcd& how) {
     const std::int64_t first =
         as_clients_count(*volume.data, writes).value + static_cast<std::int64_t>(how.bump.value);
     // A restore raises the revisions, and only the record says so to a replica that missed it.
-    const bool missed_a_restore =
-        restored_unaware_ != ClusterId{} && founded_as(volume.data->cluster) != restored_unaware_;
-    if (missed_a_restore) highest_ = {};
+    const ClusterId own = founded_as(volume.data->cluster);
+    const bool missed_a_restore = restored_unaware_ != ClusterId{} && own != restored_unaware_;
+    if (excused(Excuse::missed_restore, "S8", missed_a_restore)) highest_ = highest_of_[own];
     if (first <= highest_.value)
         report("S8", "the cluster rebuilt from " + name(Ordinal{o}) + " begins at revision " +
                          std::to_string(first) + " although revision " +
@@ -221,10 +227,11 @@ void Oracles::defragmenting(std::uint8_t o) {
         const Process& p = world_.cluster.process(view.ordinal);
         const EtcdData* data = world_.cluster.data(view.ordinal);
         const Instant done = defragmented_at_[view.ordinal];
-        if (view.ordinal == o || !p.answers() || data->file_mib <= p.freeable_mib + p.stored_mib)
+        if (view.ordinal == o || data == nullptr || data->file_mib <= p.freeable_mib + p.stored_mib)
             continue;
         // Members that are away delay the defragmentation of others, perhaps by minutes.
-        if (done == Instant{} || done + minutes(10) < world_.kernel.now)
+        const bool is_due = done == Instant{} || done + minutes(10) < world_.kernel.now;
+        if (is_due && !excused(Excuse::silent_member, "S13", !p.answers()))
             report("S13", "the leader is defragmented before " + name(Ordinal{view.ordinal}));
     }
 }
@@ -250,7 +257,8 @@ void Oracles::changing(std::uint8_t agent, const Command& command, Fence fence) 
     if (!world_.store.holds(agent, fence, world_.kernel.now))
         report("S11", name(Ordinal{agent}) +
                           " changes the cluster without authority: " + name_of(command.body));
-    if (is_adopting(world_.store.record) && !record_was_changed_ && !only_admits(world_, command))
+    if (is_adopting(world_.store.record) && !only_admits(world_, command) &&
+        !excused(Excuse::lost_record, "S27", record_is_in_doubt()))
         report("S27", name(Ordinal{agent}) + " sends " + name_of(command.body) +
                           " although not all members are adopted");
     if (std::holds_alternative<RemoveMember>(command.body) ||
@@ -311,7 +319,7 @@ void Oracles::changing(std::uint8_t agent, const Command& command, Fence fence) 
     const Instant runs_since = world_.agents[agent]->runs_since();
     const bool surprised = world_.by_hand_at != Instant{} &&
                            std::max(runs_since, world_.by_hand_at) + unknowable > world_.kernel.now;
-    if (!same && !surprised)
+    if (!same && !excused(Excuse::changed_by_hand, "S12", surprised))
         report("S12", name(Ordinal{agent}) +
                           " changes the membership based on a stale member list: " +
                           name_of(command.body));
@@ -329,34 +337,39 @@ bool Oracles::scaled_lately() const {
 
 // S12: a desired voter with an intact volume is removed only after it was silent for its limit.
 void Oracles::check_evidence_of_loss(std::uint8_t agent, const View& target) {
-    if (scaled_lately()) return;
     const std::uint8_t o = target.ordinal;
-    if (world_.store.desired.replicas == 0)
+    if (world_.store.desired.replicas == 0 && !excused(Excuse::just_scaled, "S12", scaled_lately()))
         return report("S12", hex(target.id) + " is removed from a cluster that is paused");
     const auto& data = world_.volumes[o].data;
     const ReplicaEntry* entry =
         world_.store.record ? world_.store.record->replicas.find(Ordinal{o}) : nullptr;
     const bool whole = data && data->id == target.id && !lost_[o] && entry != nullptr &&
                        entry->claim == VolumeClaim::holding;
-    const bool doubted =
-        std::any_of(world_.volumes.begin(), world_.volumes.end(),
-                    [](const Volume& volume) { return volume.data && volume.data->changed != 0; });
-    // A leader that applies slowly may not know of the alarm yet.
-    bool accused = false;
-    for (std::uint8_t member = 0; member < Network::size; ++member)
-        accused |= !world_.cluster.process(member).accused.empty();
-    if (!world_.desires(o) || !whole || doubted || accused || holds_a_term_led_twice(o)) return;
-    // An agent that could not read the record decided by an older one, until the next answer.
-    if (store_cut_at_[agent] + world_.config.policy.unresponsive_after > world_.kernel.now) return;
     // The agent may take the member for silent if it had no connection, or if the member served
     // only between two probes.
     const Instant lately = world_.kernel.now - Span{world_.config.policy.unresponsive_after.us / 2};
     const bool reachable = world_.network.linked(agent, o) &&
                            world_.network.linked_since(agent, o) < lately && steady_at_[o] > lately;
-    if (reachable)
-        report("S12", name(Ordinal{o}) + " is removed although it served " +
-                          std::to_string((world_.kernel.now - steady_at_[o]).us / 1'000'000) +
-                          " s ago");
+    if (!world_.desires(o) || !whole || !reachable) return;
+    // A leader that applies slowly may not know of the alarm yet.
+    bool doubted = false;
+    for (std::uint8_t other = 0; other < Network::size; ++other) {
+        const auto& theirs = world_.volumes[other].data;
+        const bool is_wrong = theirs && theirs->changed != 0;
+        doubted |=
+            !is_shelved_[other] && (is_wrong || !world_.cluster.process(other).accused.empty());
+    }
+    // An agent that could not read the record decided by an older one, until the next answer.
+    const bool was_cut_off =
+        store_cut_at_[agent] + world_.config.policy.unresponsive_after > world_.kernel.now;
+    if (excused(Excuse::wrong_content, "S12", doubted) ||
+        excused(Excuse::just_scaled, "S12", scaled_lately()) ||
+        excused(Excuse::two_histories, "S12", holds_a_term_led_twice(o)) ||
+        excused(Excuse::no_record, "S12", was_cut_off))
+        return;
+    report("S12", name(Ordinal{o}) + " is removed although it served " +
+                      std::to_string((world_.kernel.now - steady_at_[o]).us / 1'000'000) +
+                      " s ago");
 }
 
 // L3: a repair costs no election that it could have avoided.

@@ -86,10 +86,12 @@ void Contents::watch(std::uint8_t leader) {
             data != nullptr && std::any_of(conf.begin(), conf.end(), [&](const View& view) {
                 return view.id == data->id && view.ordinal == o && !view.learner;
             });
-        const bool comparable = votes && o != leader && agent.alive() && agent.ages() &&
-                                !agent.halted() && !world_.cluster.asks_for_passwords() &&
-                                world_.cluster.serves(o) && world_.cluster.serves(leader);
-        if (!comparable || !world_.content_differs(leader, o)) {
+        const bool comparable =
+            votes && o != leader && world_.cluster.serves(o) && world_.cluster.serves(leader);
+        const bool sees = agent.alive() && agent.ages() && !agent.halted() &&
+                          !world_.cluster.asks_for_passwords();
+        if (!comparable || !world_.content_differs(leader, o) ||
+            findings_.excused(Excuse::cannot_see, "S14", !sees)) {
             differing_[o].reset();
             continue;
         }
@@ -151,7 +153,9 @@ void Contents::check_ready(std::uint8_t o) {
     const Span budget = world_.config.policy.probe_period * 2;
     if (!agent.says_ready()) return;
     ++findings_.counts.ready;
-    if (std::max(served, agent.runs_since()) + budget >= world_.kernel.now) return;
+    if (served + budget >= world_.kernel.now) return;
+    const bool just_woke = agent.runs_since() + budget >= world_.kernel.now;
+    if (findings_.excused(Excuse::frozen_agent, "S15", just_woke)) return;
     findings_.report("S15", name(o) + " is reported ready although it last served " +
                                 std::to_string((world_.kernel.now - served).us / 1'000) +
                                 " ms ago");
@@ -218,8 +222,11 @@ void Contents::check_suspect(std::uint8_t finder, std::uint8_t o) {
     auto& suspect = suspects_[finder][o];
     const bool own = finder == o;
     if (own && (!agent.alive() || suspect->life != agent.life())) return suspect.reset();
-    if (was_dropped(world_.agents[finder]->state(), *suspect)) return suspect.reset();
-    if (!own && seems_outdated(agent, Ordinal{finder}, suspect->found_at)) return suspect.reset();
+    if (findings_.excused(Excuse::frozen_agent, "S14",
+                          was_dropped(world_.agents[finder]->state(), *suspect)) ||
+        findings_.excused(Excuse::standing_clock, "S14",
+                          !own && seems_outdated(agent, Ordinal{finder}, suspect->found_at)))
+        return suspect.reset();
     const bool so = leader && data != nullptr && data->id == suspect->id &&
                     suspect->list == list_of(*leader) && truly_differs(o) &&
                     must_know(finder, o, *suspect);

@@ -35,6 +35,10 @@ bool Detection::overdue(Sight& sight, std::uint64_t of, Span bound) {
     return of != 0 && sight.since + bound < world_.kernel.now;
 }
 
+bool Detection::must_notice(bool can_see) {
+    return !findings_.excused(Excuse::cannot_see, "L4", !can_see);
+}
+
 bool Detection::sees(std::uint8_t agent) const {
     return world_.agents[agent]->alive() && world_.agents[agent]->ages();
 }
@@ -62,9 +66,10 @@ bool Detection::reaches_its_etcd(std::uint8_t agent) {
 void Detection::look_at_alarm(std::uint8_t o) {
     const Agent& agent = *world_.agents[o];
     const Process& etcd = world_.cluster.process(o);
-    const bool stands = world_.cluster.serves(o) && !etcd.accused.empty() && reaches_its_etcd(o);
+    const bool stands = world_.cluster.serves(o) && !etcd.accused.empty();
     std::uint64_t of = 0;
-    if (stands && !agent.halted()) of = mix(mix(o + 1, agent.life()), etcd.incarnation);
+    if (stands && must_notice(reaches_its_etcd(o) && !agent.halted()))
+        of = mix(mix(o + 1, agent.life()), etcd.incarnation);
     if (of != 0) ++findings_.counts.accused;
     Sight& sight = alarms_[o];
     const bool late = overdue(sight, of, bound());
@@ -83,7 +88,8 @@ void Detection::look_at_alarm(std::uint8_t o) {
 void Detection::look_at_volume(std::uint8_t o) {
     const Agent& agent = *world_.agents[o];
     // While a restore keeps etcd stopped, the volume is neither judged nor used.
-    const bool shows = world_.oracles.is_amnesiac(o) && sees(o) && reads_the_store(o) &&
+    const bool shows = world_.oracles.is_amnesiac(o) &&
+                       must_notice(sees(o) && reads_the_store(o)) &&
                        !restore_holds_etcd(agent.state().facts);
     std::uint64_t of = 0;
     if (shows) of = mix(world_.cluster.data(o)->id.value, agent.life());
@@ -118,13 +124,13 @@ void Detection::look_at_learner() {
     const auto leader = world_.cluster.able_leader();
     std::uint64_t of = 0;
     std::uint8_t silent = 0;
-    if (leader && reaches_its_etcd(*leader) && reads_the_store(*leader) &&
-        world_.store.desired.replicas > 0 && !world_.cluster.asks_for_passwords() &&
-        !acting_clock_stands() && !world_.owner.has_members())
+    const bool can_see = leader && reaches_its_etcd(*leader) && reads_the_store(*leader) &&
+                         !world_.cluster.asks_for_passwords() && !acting_clock_stands();
+    if (leader && world_.store.desired.replicas > 0 && !world_.owner.has_members())
         for (const View& view : world_.cluster.process(*leader).conf) {
             const bool quiet = !world_.cluster.process(view.ordinal).answers() ||
                                !world_.network.linked(*leader, view.ordinal);
-            if (!view.learner || !quiet) continue;
+            if (!view.learner || !quiet || !must_notice(can_see)) continue;
             of = view.id.value;
             silent = view.ordinal;
         }

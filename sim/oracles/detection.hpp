@@ -32,6 +32,7 @@ class Detection : private PartOfOracles {
     void look_at_alarm(std::uint8_t o);
     void look_at_volume(std::uint8_t o);
     void look_at_learner();
+    bool must_notice(bool can_see);
     bool sees(std::uint8_t agent) const;
     bool reaches_its_etcd(std::uint8_t agent);
     bool acting_clock_stands() const;

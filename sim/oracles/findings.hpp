@@ -8,6 +8,7 @@
 
 #include "core/base/instant.hpp"
 #include "core/invariants.hpp"
+#include "sim/oracles/excuses.hpp"
 #include "sim/world/parts.hpp"
 
 namespace quorate::sim {
@@ -21,26 +22,23 @@ struct OracleCounts {
     std::uint64_t voters_out = 0;  // S2: removals of voters
     std::uint64_t able = 0;        // S3: times at which some leader could commit
     std::uint64_t founded = 0;     // S3
-    // S3: foundings beside a cluster that no agent in reach knew.
-    std::uint64_t founded_unaware = 0;
-    std::uint64_t leaders = 0;  // S4: leaders that were compared with acknowledged writes
+    std::uint64_t leaders = 0;     // S4: leaders that were compared with acknowledged writes
     std::uint64_t acknowledged = 0;
-    std::uint64_t restarts = 0;      // S5: starts of an identity that had run before
-    std::uint64_t unknowable = 0;    // S5: starts of a rolled-back volume that nothing could reveal
-    std::uint64_t remembered = 0;    // S5: rollbacks that another agent remembered
-    std::uint64_t promotions = 0;    // S9
-    std::uint64_t disarms = 0;       // S13: of NOSPACE
-    std::uint64_t released = 0;      // S16
-    std::uint64_t replayed = 0;      // S17
-    std::uint64_t stamps = 0;        // S5: claims of a volume
-    std::uint64_t set_aside = 0;     // S6
-    std::uint64_t left_behind = 0;   // S6: ... of these, whole data of a removed member
-    std::uint64_t orders = 0;        // S7: rebuilds ordered
-    std::uint64_t rebuilds = 0;      // S8
-    std::uint64_t fenced = 0;        // S11, S12: changes of the cluster as they arrive
-    std::uint64_t defragmented = 0;  // S13
-    std::uint64_t returned = 0;      // lost volumes that came back with other data
-    std::uint64_t cuts = 0;          // times at which some link was cut
+    std::uint64_t restarts = 0;       // S5: starts of an identity that had run before
+    std::uint64_t remembered = 0;     // S5: rollbacks that another agent remembered
+    std::uint64_t promotions = 0;     // S9
+    std::uint64_t disarms = 0;        // S13: of NOSPACE
+    std::uint64_t released = 0;       // S16
+    std::uint64_t replayed = 0;       // S17
+    std::uint64_t stamps = 0;         // S5: claims of a volume
+    std::uint64_t set_aside = 0;      // S6
+    std::uint64_t left_behind = 0;    // S6: ... of these, whole data of a removed member
+    std::uint64_t orders = 0;         // S7: rebuilds ordered
+    std::uint64_t rebuilds = 0;       // S8
+    std::uint64_t fenced = 0;         // S11, S12: changes of the cluster as they arrive
+    std::uint64_t defragmented = 0;   // S13
+    std::uint64_t returned = 0;       // lost volumes that came back with other data
+    std::uint64_t cuts = 0;           // times at which some link was cut
     std::uint64_t commands_most = 0;  // S21: of one agent in a minute
     std::uint64_t starts_most = 0;    // S21: of one etcd in a minute
     std::uint64_t versions = 0;       // S18: starts on data whose cluster version is known
@@ -66,6 +64,7 @@ struct OracleCounts {
     std::uint64_t proposals = 0;     // S26: that were chosen; only without a host
     std::uint64_t give_ups = 0;      // S26: ... of these, by a person
     InvariantCounts core;
+    ExcuseCounts excused{};
 };
 
 // Counters that a few hundred lives must raise. Otherwise the check behind them has proven nothing.
@@ -78,13 +77,10 @@ inline constexpr OracleCounter oracle_counters[] = {
     {"S2 voters removed", &OracleCounts::voters_out},
     {"S3 number of times a member could commit", &OracleCounts::able},
     {"S3 clusters founded", &OracleCounts::founded},
-    {"S3 clusters founded while no reachable agent could detect the existing one",
-     &OracleCounts::founded_unaware},
     {"S4 leaders checked for acknowledged writes", &OracleCounts::leaders},
     {"S4 acknowledged writes", &OracleCounts::acknowledged},
     {"S5 restarts of a member", &OracleCounts::restarts},
     {"S5 rollbacks that a reachable agent could detect", &OracleCounts::remembered},
-    {"S5 number of starts on a volume with an undetectable rollback", &OracleCounts::unknowable},
     {"S9 promotions", &OracleCounts::promotions},
     {"S16 commands released", &OracleCounts::released},
     {"S17 records replayed", &OracleCounts::replayed},
@@ -126,6 +122,13 @@ class Findings : private PartOfWorld {
     explicit Findings(World& world) : PartOfWorld(world) {}
 
     void report(const char* id, std::string what);
+    // The only way to forgive: true if the excuse `holds` and its row names the promise. Ask last,
+    // when the check would otherwise report or watch, because each true answer is counted.
+    bool excused(Excuse excuse, const char* promise, bool holds) {
+        if (!holds || !applies_to(excuse, promise)) return false;
+        ++counts.excused[static_cast<std::size_t>(excuse)];
+        return true;
+    }
     const std::vector<Violation>& found() const { return found_; }
     Instant found_at() const { return found_at_; }  // of the first finding
 

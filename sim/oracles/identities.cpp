@@ -32,7 +32,8 @@ void Identities::listed(std::uint8_t o) {
 void Identities::spawning(std::uint8_t o) {
     ++findings_.counts.processes;
     const bool known = world_.agents[o]->state().facts.etcd_running;
-    if (known && world_.cluster.process(o).life != Life::down)
+    const bool runs = world_.cluster.process(o).life != Life::down;
+    if (runs && !findings_.excused(Excuse::unknown_process, "S10", !known))
         findings_.report("S10", name(o) + " starts a second etcd on its directory");
 }
 

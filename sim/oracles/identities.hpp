@@ -1,6 +1,6 @@
 // S10: ordinal, member id, name, peer URL and volume belong together one to one. Two live processes
-// never run as one member or on one directory. No fault excuses a violation: data that a clone or a
-// swap put on a volume must not be started, and etcd itself keeps peer URLs apart.
+// never run as one member or on one directory. Data that a clone or a swap put on a volume must not
+// be started, and etcd itself keeps peer URLs apart.
 #pragma once
 
 #include <cstdint>

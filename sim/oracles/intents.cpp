@@ -107,7 +107,7 @@ void Intents::audit() {
         const Agent& agent = *world_.agents[o];
         Desk& desk = desks_[o];
         if (!agent.alive() || desk.life != agent.life()) continue;
-        if (agent.ages()) {
+        if (!findings_.excused(Excuse::frozen_agent, "L11", !agent.ages())) {
             look_at(o, desk);
             continue;
         }
@@ -160,7 +160,7 @@ void Intents::look_for_forgotten(std::uint8_t agent, Desk& desk, Matter matter) 
     const bool is_held = matter == Matter::change && restore_holds_etcd(state.facts);
     // An agent that got an unknown observation stops on purpose.
     if (phase == 0 || phase != one.phase || under_way || is_held ||
-        world_.agents[agent]->halted()) {
+        findings_.excused(Excuse::halted_agent, "L11", world_.agents[agent]->halted())) {
         one = Unfinished{phase, world_.kernel.now};
         return;
     }

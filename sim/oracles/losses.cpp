@@ -1,5 +1,5 @@
-// Which data faults destroyed, what that excuses, and whether the last cluster can go on without
-// it.
+// Which data faults destroyed, what that excuses and until when, and whether the last cluster can
+// go on without it.
 #include <algorithm>
 #include <utility>
 
@@ -10,9 +10,40 @@
 
 namespace quorate::sim {
 
-void Oracles::forgive_all() { std::fill(owed_.begin(), owed_.end(), false); }
+void Oracles::forgive_all(Excuse why) {
+    if (excused(why, "S4", std::find(owed_.begin(), owed_.end(), true) != owed_.end()))
+        owed_.assign(owed_.size(), false);
+}
+
+void Oracles::forget_revisions() {
+    highest_ = {};
+    highest_of_.clear();
+}
 
 namespace {
+
+// Longer than a command stays in flight, so nothing that was decided during a fault is yet to come.
+constexpr Span calm_to_heal = seconds(10);
+
+bool is_prefix(const std::vector<LogEntry>& log, const std::vector<LogEntry>& of) {
+    const auto same = [](const LogEntry& a, const LogEntry& b) {
+        return a.term == b.term && a.payload == b.payload;
+    };
+    return std::ranges::mismatch(log, of, same).in1 == log.end();
+}
+
+// An agent remembers a position beyond the end of a member's log, which parks it at its next start.
+bool remembers_too_much(const World& world) {
+    for (const auto& agent : world.agents)
+        for (std::uint8_t o = 0; o < Network::size; ++o) {
+            const EtcdData* data = world.cluster.data(o);
+            const Remembered& memory = agent->memory_of(o);
+            if (data != nullptr && world.desires(o) && agent->alive() &&
+                memory.member_id == data->id && data->last() < memory.position)
+                return true;
+        }
+    return false;
+}
 
 // Writes that were acknowledged before a promotion are on a quorum of the voters of that time. The
 // promoted member surely holds them only once its log contains the promotion.
@@ -27,6 +58,56 @@ bool knows_that_it_votes(const Volume& volume) {
 }
 
 }  // namespace
+
+// The cluster is as one that never had a fault: as desired, with one history and one record.
+bool Oracles::has_healed() const {
+    const auto leader = world_.cluster.able_leader();
+    if (!leader || !world_.faults.none_active() ||
+        world_.kernel.now < world_.faults.last_at() + calm_to_heal ||
+        world_.store.desired.size() == 0 || !world_.steady())
+        return false;
+    return std::ranges::all_of(world_.cluster.process(*leader).conf, [&](const View& view) {
+        const Facts& facts = world_.agents[view.ordinal]->state().facts;
+        return !lost_[view.ordinal] && !facts.record_there &&
+               is_prefix(world_.cluster.data(view.ordinal)->log, world_.cluster.data(*leader)->log);
+    });
+}
+
+bool Oracles::is_misled() const {
+    return lasts(misled_at_) || std::ranges::any_of(world_.agents, [&](const auto& agent) {
+               return lasts(agent->reported_falsely_at());
+           });
+}
+
+void Oracles::note_healing() {
+    if (!has_healed()) return;
+    if (remembers_too_much(world_)) {
+        if (is_misled()) misled_at_ = world_.kernel.now;
+        if (went_back_unaware()) went_back_unaware_at_ = world_.kernel.now;
+    }
+    healed_at_ = world_.kernel.now;
+    for (std::uint8_t o = 0; o < Network::size; ++o) {
+        const Volume& volume = world_.volumes[o];
+        is_shelved_[o] =
+            !world_.desires(o) && (volume.data || volume.acceptor || volume.journal.newest);
+    }
+}
+
+// The volume may bring back what the cluster has healed from.
+void Oracles::old_data_returns(std::uint8_t o) {
+    old_data_at_ = world_.kernel.now;
+    is_shelved_[o] = false;
+    const auto& data = world_.volumes[o].data;
+    for (const std::uint64_t write : exposed_)
+        if (data && excused(Excuse::missed_restore, "S4",
+                            saved_[write] && promised_[write] != data->cluster))
+            owed_[write] = saved_[write] = false;
+}
+
+void Oracles::came_back(std::uint8_t o) {
+    lost_[o] = false;
+    old_data_returns(o);
+}
 
 void Oracles::losing(std::uint8_t o) {
     lost_[o] = true;
@@ -46,7 +127,7 @@ void Oracles::losing(std::uint8_t o) {
         // If one of two voters is lost, the other still holds everything.
         if (last_voters_.size() - left >= quorum(last_voters_.size())) {
             world_.coverage.is_true(Sometimes::a_majority_lost_its_volumes);
-            forgive_all();
+            forgive_all(Excuse::majority_lost);
         }
     }
 }
@@ -60,7 +141,7 @@ void Oracles::rotting(std::uint8_t o) {
 
 // No agent can tell a crash loop that outlasts `damaged_after` from damage, so it costs the volume.
 void Oracles::taken_for_damaged(std::uint8_t o) {
-    if (lost_[o] || !world_.faults.ever_took(Fault::crash_loop)) return;
+    if (lost_[o] || !excused(Excuse::crash_loop, "S4", lasts(crash_loop_at_[o]))) return;
     const CommandId last = last_command_[o];
     losing(o);
     last_command_[o] = last;
@@ -84,8 +165,7 @@ bool Oracles::holds_a_term_led_twice(std::uint8_t o) const {
 // Agents that know the newer record write it back. If a volume came back before that, only these
 // agents, or peers that remember its log, can show that it is old. This is judged when it starts.
 void Oracles::record_changed() {
-    record_was_changed_ = true;
-    record_changed_at_ = world_.kernel.now;
+    record_changed_at_ = old_data_at_ = restored_unaware_at_ = world_.kernel.now;
     for (std::uint8_t o = 0; o < Network::size; ++o)
         if (const auto& newest = world_.volumes[o].journal.newest)
             unreached_revision_[o] = newest->revision;
@@ -100,9 +180,10 @@ void Oracles::record_changed() {
         return volume.identity && record && record->epoch < volume.identity->epoch;
     };
     const bool had_later_epoch = restored_ != ClusterId{} || findings_.counts.rebuilds > 0;
-    if (world_.has_host() || !had_later_epoch || std::ranges::any_of(world_.volumes, is_later))
-        return;
-    highest_ = {};
+    const bool left_no_trace =
+        !world_.has_host() && had_later_epoch && std::ranges::none_of(world_.volumes, is_later);
+    if (!excused(Excuse::all_went_back, "S8", left_no_trace)) return;
+    forget_revisions();
     std::erase_if(ran_, [&](const auto& ran) {
         return std::ranges::none_of(world_.volumes, [&](const Volume& volume) {
             return volume.data && volume.data->id.value == ran.first;
@@ -116,7 +197,10 @@ bool Oracles::can_write_back(std::uint8_t o) const {
     return agent.alive() && !agent.frozen() && (world_.has_host() || world_.reaches_store(o));
 }
 
-void Oracles::rolled_back(std::uint8_t o) { note_loss_witness(o); }
+void Oracles::rolled_back(std::uint8_t o) {
+    old_data_returns(o);
+    note_loss_witness(o);
+}
 
 // A loss that the record shows is always found. One that only a peer can show is judged when the
 // volume starts. A volume from between its claim and etcd's first write looks as if etcd never ran
@@ -243,12 +327,13 @@ void Oracles::recorded(const ClusterRecord& record) {
     last_voters_ = {seed};
     lost_[seed] =
         !data || data->restored_by != record.operation->id || data->damage != Damage::none;
-    forgive_all();
+    forgive_all(Excuse::restore);
+    exposed_.clear();
     std::fill(saved_.begin(), saved_.end(), false);
     restored_ = installed->second.cluster;
-    restored_at_ = world_.kernel.now;
-    restored_without_quorum_ = restored_without_quorum_ || restore.without_quorum;
-    if (restore.without_quorum || record_was_changed_)
+    restored_at_ = restored_unaware_at_ = world_.kernel.now;
+    if (restore.without_quorum) restored_without_quorum_at_ = world_.kernel.now;
+    if (restore.without_quorum || record_is_in_doubt())
         restored_unaware_ = restored_;
     else
         restored_unaware_ = {};
@@ -260,16 +345,16 @@ void Oracles::recorded(const ClusterRecord& record) {
 
 void Oracles::accept_loss(Ordinal survivor) {
     const EtcdData* data = world_.cluster.data(static_cast<std::uint8_t>(survivor.value));
-    if (data != nullptr) forgive_all_but(*data);
+    if (data != nullptr) forgive_all_but(*data, Excuse::accepted_loss);
 }
 
-void Oracles::forgive_all_but(const EtcdData& data) {
+void Oracles::forgive_all_but(const EtcdData& data, Excuse why) {
     std::vector<bool> kept(owed_.size());
     for (const LogEntry& entry : data.log)
         if (entry.kind == EntryKind::write && entry.payload < kept.size())
             kept[entry.payload] = true;
     for (std::size_t i = 0; i < owed_.size(); ++i)
-        if (!kept[i]) owed_[i] = saved_[i] = false;
+        if (excused(why, "S4", !kept[i] && (owed_[i] || saved_[i]))) owed_[i] = saved_[i] = false;
 }
 
 // A voter beyond the desired replicas is out of reach once its pod is gone, and faults do not
@@ -370,7 +455,7 @@ bool Oracles::quorum_lacks_a_commit() const {
 bool Oracles::old_record_has_prevailed(std::uint8_t o) const {
     const auto& record = world_.store.record;
     const auto& data = world_.volumes[o].data;
-    if (!was_overtaken_[o] || !record || !data) return false;
+    if (!was_overtaken_[o] || !record_is_in_doubt() || !record || !data) return false;
     const ReplicaEntry* entry = record->replicas.find(Ordinal{o});
     return entry == nullptr || entry->member_id != data->id;
 }
@@ -380,7 +465,8 @@ bool Oracles::recoverable() const {
     // A volume that went back unnoticed may be found out at a later start, by an agent that is
     // back.
     const auto is_lost = [&](std::uint8_t o) {
-        return lost_[o] || ((started_unaware_[o] || old_record_has_prevailed(o)) &&
+        const bool went_back = started_unaware_[o] && went_back_unaware();
+        return lost_[o] || ((went_back || old_record_has_prevailed(o)) &&
                             world_.agents[o]->state().replica.phase == ReplicaPhase::parked);
     };
     std::size_t honest = 0;

@@ -8,6 +8,15 @@
 
 namespace quorate::sim {
 
+void OperationChecks::report(const char* id, std::string what) {
+    if (!findings_.excused(Excuse::lost_record, id, world_.oracles.record_is_in_doubt()))
+        findings_.report(id, std::move(what));
+}
+
+void OperationChecks::record_changed() {
+    if (!world_.has_host() || world_.store.record) older_record_at_ = world_.kernel.now;
+}
+
 // Its etcd still runs after a planned stop was decided, or has not served since.
 bool OperationChecks::is_about_to_stop(std::uint8_t o) const {
     if (stopping_[o] == 0) return false;
@@ -40,29 +49,34 @@ void OperationChecks::stopping(std::uint8_t o) {
         world_.cluster.serves(o) && is_valid && since != Instant{} && since + unknowable < now;
     const bool could_wait =
         facts.desired->size() >= 3 && facts.desired->includes(Ordinal{o}) && facts.record;
-    // A replica that was scaled down has stopped waiting, also if it is desired again by now.
-    if (world_.oracles.scaled_lately()) return;
     if (repeats || !is_needed || !could_wait) return;
-    // Without a record that holds, agents cannot agree on a turn.
-    const bool has_turns = !facts.record_unwritten && !record_was_changed_;
     std::size_t voters = 0;
     std::size_t others = 0;
     for (const View& view : world_.cluster.process(o).conf) {
         if (view.learner) continue;
         ++voters;
-        const bool lives = world_.cluster.serves(view.ordinal) ||
-                           world_.oracles.served_at(view.ordinal) + unknowable > now;
-        // An agent that is cut off from the record stops by its probes alone (Y08). The others
-        // learn of that as of a failure.
-        const bool is_known_to_stop =
-            has_turns && !stopped_without_record_[view.ordinal] && is_about_to_stop(view.ordinal);
-        if (view.ordinal != o && lives && !is_known_to_stop) ++others;
+        if (view.ordinal == o) continue;
+        const bool just_served = world_.oracles.served_at(view.ordinal) + unknowable > now;
+        if (!world_.cluster.serves(view.ordinal) &&
+            !findings_.excused(Excuse::just_failed, "S23", just_served))
+            continue;
+        // Without a record that holds, agents cannot agree on a turn. An agent that is cut off from
+        // it stops by its probes alone (Y08). The others learn of that as of a failure.
+        const bool is_cut_off = facts.record_unwritten || stopped_without_record_[view.ordinal];
+        if (!is_about_to_stop(view.ordinal) ||
+            findings_.excused(Excuse::no_record, "S23", is_cut_off) ||
+            findings_.excused(Excuse::lost_record, "S23", world_.oracles.record_is_in_doubt()))
+            ++others;
     }
     const bool surprised = world_.by_hand_at != Instant{} && world_.by_hand_at + unknowable > now;
     // An agent whose clock stood still takes an old probe for a new one.
     const bool lost_time =
         world_.agents[o]->clock_stood_after(std::max(now - unknowable, Instant{}));
-    if (others < quorum(voters) && !surprised && !lost_time)
+    // A replica that was scaled down has stopped waiting, also if it is desired again by now.
+    if (others < quorum(voters) &&
+        !findings_.excused(Excuse::just_scaled, "S23", world_.oracles.scaled_lately()) &&
+        !findings_.excused(Excuse::changed_by_hand, "S23", surprised) &&
+        !findings_.excused(Excuse::standing_clock, "S23", lost_time))
         findings_.report("S23", "the planned stop of " + name(o) + " leaves " +
                                     std::to_string(others) + " of " + std::to_string(voters) +
                                     " voters alive");
@@ -70,18 +84,17 @@ void OperationChecks::stopping(std::uint8_t o) {
 
 // S24.
 void OperationChecks::installing(std::uint8_t o, OperationId restore) {
-    if (record_was_changed_) return;
     if (world_.cluster.process(o).life != Life::down)
-        findings_.report("S24", name(o) + " replaces the data of a running etcd");
+        report("S24", name(o) + " replaces the data of a running etcd");
     if (stages_[restore.value] < OperationStage::committed)
-        findings_.report("S24", name(o) + " moves in the data of a restore that is not committed");
+        report("S24", name(o) + " moves in the data of a restore that is not committed");
 }
 
 // S25.
 void OperationChecks::keeping(OperationId rollout) {
     const OperationStage stage = stages_[rollout.value];
-    if (!record_was_changed_ && stage != OperationStage::committed && stage != OperationStage::done)
-        findings_.report("S25", "the configuration of a rollout that is not committed is kept");
+    if (stage != OperationStage::committed && stage != OperationStage::done)
+        report("S25", "the configuration of a rollout that is not committed is kept");
 }
 
 // S25: a rollout is committed only when its configuration works.
@@ -90,33 +103,32 @@ void OperationChecks::check_restarts(const ClusterRecord& record) {
     const auto& only = std::get<Rollout>(operation.what).only;
     if (only && !world_.store.desired.includes(*only)) return;
     if (world_.generations.find(operation.id)->flaw != GenerationFlaw::none)
-        findings_.report("S25", "a rollout is committed although no replica can start with it");
+        report("S25", "a rollout is committed although no replica can start with it");
 }
 
 // S25 also holds when the record is lost. An older record that a person restores is believed.
 void OperationChecks::check_end_of_restore(const Operation& restore) {
     if (restore.stage == OperationStage::cancelled) cancelled_restores_.insert(restore.id.value);
-    const bool is_believed = !world_.has_host() || world_.faults.ever_took(Fault::record_back);
-    if (restore.stage == OperationStage::done && !is_believed &&
-        cancelled_restores_.erase(restore.id.value) > 0)
+    if (restore.stage == OperationStage::done && cancelled_restores_.erase(restore.id.value) > 0 &&
+        !findings_.excused(Excuse::older_record, "S25", world_.oracles.lasts(older_record_at_)))
         findings_.report("S25", "the " + restore.title + " takes effect after it was cancelled");
 }
 
 void OperationChecks::recorded(const ClusterRecord& record) {
     if (record.operation && std::holds_alternative<Restore>(record.operation->what))
         check_end_of_restore(*record.operation);
-    if (!record.operation || record_was_changed_) return;
+    if (!record.operation) return;
     const Operation& operation = *record.operation;
     const auto [known, is_new] = stages_.emplace(operation.id.value, operation.stage);
     const OperationStage before = std::exchange(known->second, operation.stage);
     if (is_new || before == operation.stage) return;
     if (before >= OperationStage::done || operation.stage < before)
-        findings_.report("S25", "the " + operation.title + " goes on after its end, or goes back");
+        report("S25", "the " + operation.title + " goes on after its end, or goes back");
     if (operation.stage != OperationStage::committed) return;
     const auto* restore = std::get_if<Restore>(&operation.what);
     if (restore == nullptr) return check_restarts(record);
     if (world_.cluster.able_leader() && !restore->without_quorum)
-        findings_.report("S24", "a restore is committed while a quorum serves the old data");
+        report("S24", "a restore is committed while a quorum serves the old data");
 }
 
 }  // namespace quorate::sim

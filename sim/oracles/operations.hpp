@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <set>
+#include <string>
 
 #include "core/model/command.hpp"
 #include "sim/oracles/findings.hpp"
@@ -21,10 +22,10 @@ class OperationChecks : private PartOfOracles {
     void installing(std::uint8_t o, OperationId restore);
     void keeping(OperationId rollout);
     void recorded(const ClusterRecord& record);
-    // A fault has changed the record. What an operation does then is checked by S3 and S4 alone.
-    void record_changed() { record_was_changed_ = true; }
+    void record_changed();  // by a fault
 
   private:
+    void report(const char* id, std::string what);  // unless the record is in doubt
     bool is_about_to_stop(std::uint8_t o) const;
     void check_restarts(const ClusterRecord& record);
     void check_end_of_restore(const Operation& restore);
@@ -35,7 +36,7 @@ class OperationChecks : private PartOfOracles {
     std::array<std::uint64_t, Network::size> stopping_{};
     std::array<Instant, Network::size> stopped_at_{};
     std::array<bool, Network::size> stopped_without_record_{};
-    bool record_was_changed_ = false;
+    Instant older_record_at_;
 };
 
 }  // namespace quorate::sim

@@ -92,8 +92,9 @@ bool some_member_saw_it_form(const World& world, std::uint8_t by, const EtcdData
 
 }  // namespace
 
-bool Oracles::lives(std::uint8_t o, Instant decided) const {
-    return world_.cluster.serves(o) || served_at_[o] + unknowable > decided;
+bool Oracles::lives(std::uint8_t o, Instant decided) {
+    return world_.cluster.serves(o) ||
+           excused(Excuse::just_failed, "S1", served_at_[o] + unknowable > decided);
 }
 
 void Oracles::removal_asked(std::uint8_t leader, MemberId target) {
@@ -101,9 +102,10 @@ void Oracles::removal_asked(std::uint8_t leader, MemberId target) {
     const Process& p = world_.cluster.process(leader);
     std::size_t voters = 0;
     std::size_t live = 0;
-    bool voter = false;
+    const auto is_target = [&](const View& view) { return view.id == target && !view.learner; };
     bool learner_in_hand = false;
     check_succession(leader, target);
+    if (std::ranges::none_of(p.conf, is_target)) return;
     // A machine that freezes may send the request long after its agent decided. A person removes a
     // member at once.
     const auto issued = removal_issued_.find(target.value);
@@ -114,16 +116,14 @@ void Oracles::removal_asked(std::uint8_t leader, MemberId target) {
             learner_in_hand |= view.id != target;
             continue;
         }
-        if (view.id == target) {
-            voter = true;
-            continue;
-        }
+        if (view.id == target) continue;
         ++voters;
-        const bool honest = !lost_[view.ordinal] || looks_honest_[view.ordinal] ||
-                            lost_at_[view.ordinal] + unknowable > world_.kernel.now;
-        if (lives(view.ordinal, decided) && honest) ++live;
+        const std::uint8_t o = view.ordinal;
+        if (!lives(o, decided)) continue;
+        if (!lost_[o] || excused(Excuse::hidden_loss, "S1", looks_honest_[o]) ||
+            excused(Excuse::just_failed, "S1", lost_at_[o] + unknowable > world_.kernel.now))
+            ++live;
     }
-    if (!voter) return;
     const EtcdData* leading = world_.cluster.data(leader);
     if (leading != nullptr && leading->id == target)
         world_.coverage.is_true(Sometimes::a_leader_is_removed);
@@ -134,7 +134,7 @@ void Oracles::removal_asked(std::uint8_t leader, MemberId target) {
     // No agent can know yet what a person did a moment ago.
     const bool surprised =
         world_.by_hand_at != Instant{} && world_.by_hand_at + unknowable > world_.kernel.now;
-    if (learner_in_hand && !surprised)
+    if (learner_in_hand && !excused(Excuse::changed_by_hand, "S2", surprised))
         report("S2", "a voter is removed while the cluster has a learner");
 }
 
@@ -145,8 +145,8 @@ void Oracles::disarming_nospace() {
     if (!leader) return;
     for (const View& view : world_.cluster.process(*leader).conf) {
         const EtcdData* data = world_.cluster.data(view.ordinal);
-        if (data == nullptr || !world_.cluster.process(view.ordinal).answers()) continue;
-        if (data->file_mib * 5 > world_.config.quota_mib * 4)
+        if (data == nullptr || data->file_mib * 5 <= world_.config.quota_mib * 4) continue;
+        if (!excused(Excuse::silent_member, "S13", !world_.cluster.process(view.ordinal).answers()))
             report("S13", "NOSPACE is disarmed while " + name(view.ordinal) + " holds " +
                               std::to_string(data->file_mib) + " MiB");
     }
@@ -166,7 +166,8 @@ void Oracles::promotion_asked(std::uint8_t leader, MemberId target) {
                                         : nullptr;
         const bool untold =
             entry != nullptr && entry->member_id == target && entry->high_water == LogPosition{};
-        if (untold && !(record_was_changed_ && some_agent_knows_that_it_ran(world_, view)))
+        if (untold && !excused(Excuse::lost_record, "S9",
+                               record_is_in_doubt() && some_agent_knows_that_it_ran(world_, view)))
             report("S9", "the learner " + hex(target) +
                              " is promoted before the record shows that it ran");
         const Process& leads = world_.cluster.process(leader);
@@ -178,10 +179,11 @@ void Oracles::promotion_asked(std::uint8_t leader, MemberId target) {
                              " of " + std::to_string(world_.cluster.data(leader)->last_index()) +
                              " entries");
         // No agent can have compared values that changed just now, or the content of a new leader.
-        const bool surprised = (world_.changed_at != Instant{} &&
-                                world_.changed_at + unknowable > world_.kernel.now) ||
-                               leads_since_[leader] + unknowable > world_.kernel.now;
-        if (learner && leading && learner->hash != leading->hash && !surprised)
+        if (leads_since_[leader] + unknowable > world_.kernel.now) continue;
+        const bool surprised =
+            world_.changed_at != Instant{} && world_.changed_at + unknowable > world_.kernel.now;
+        const bool differs = learner && leading && learner->hash != leading->hash;
+        if (differs && !excused(Excuse::just_changed, "S9", surprised))
             report("S9", "the learner " + hex(target) + " differs in content from its leader");
     }
 }
@@ -204,7 +206,7 @@ void Oracles::naming_founders(std::uint8_t by, const Lineage& lineage) {
     for (std::uint8_t o = 0;
          o < std::min<std::size_t>(Network::size, world_.store.desired.replicas); ++o)
         known |= o != by && exchanges_reports(world_, by, o) && knows_another_cluster(o, lineage);
-    no_agent_knew_ = record_was_changed_ && !known;
+    no_agent_knew_ = record_is_in_doubt() && !known;
 }
 
 bool Oracles::founded(ClusterId cluster) const {
@@ -225,20 +227,20 @@ void Oracles::founding(std::uint8_t o, const EtcdData& data) {
     const bool again = known && ran_.count(data.id.value) > 0;
     // The record is from before the member's first start, and the volume lost what it founded then.
     const bool before_first_start =
-        again && record_was_changed_ && lost_[o] && no_agent_knows_more(world_, o) &&
+        again && record_is_in_doubt() && lost_[o] && no_agent_knows_more(world_, o) &&
         !some_member_saw_it_form(world_, o, data) && !some_agent_remembers(o, data.id, data.last());
-    const bool founded_unaware = (second && no_agent_knew_) || before_first_start;
-    if (founded_unaware) {
-        ++findings_.counts.founded_unaware;
+    if (excused(Excuse::unknown_cluster, "S3", (second && no_agent_knew_) || before_first_start)) {
+        founded_unaware_at_ = world_.kernel.now;
         for (std::uint8_t other = 0; other < Network::size; ++other)
             silent_at_founding_[other] =
                 !world_.agents[other]->alive() || world_.agents[other]->frozen();
-        forgive_all();
-        highest_ = {};  // the new cluster counts its revisions from 1, and so does a rebuild of it
+        forgive_all(Excuse::unknown_cluster);
+        forget_revisions();  // the new cluster counts its revisions from 1, and so does a rebuild
+                             // of it
         ran_.erase(data.id.value);
     } else if (second) {
         report("S3", name(o) + " founds a second cluster");
-    } else if (again && !no_agent_can_detect(o, data)) {
+    } else if (again && !excused(Excuse::unseen_rollback, "S3", no_agent_can_detect(o, data))) {
         report("S3", name(o) + " founds the same cluster a second time");
     }
     if (!known) clusters_.push_back(data.cluster);
@@ -284,31 +286,37 @@ void Oracles::check_content(std::uint8_t leader) {
         // Of two clusters that were founded without knowing of each other, one goes on. The other
         // is kept, and its agents park (S3). A cluster rebuilt from one owes the writes of that
         // one.
-        if (founded_unaware() && founded(cluster) && founded(promised_[write]) &&
-            promised_[write] != cluster)
-            continue;
+        const bool is_of_another = founded_unaware_at_ != Instant{} && founded(cluster) &&
+                                   founded(promised_[write]) && promised_[write] != cluster;
+        if (excused(Excuse::unknown_cluster, "S4", is_of_another)) continue;
         if (missing++ == 0) first = write;
     }
-    if (missing == 0 || holds_a_term_led_twice(leader)) return;
+    if (missing == 0 || excused(Excuse::two_histories, "S4", holds_a_term_led_twice(leader)))
+        return;
     const auto was_miscounted = [&](std::uint8_t voter) {
         return has_committed_other_entries(world_.cluster.data(voter),
                                            *world_.cluster.data(leader));
     };
     if (went_back_unaware() && std::ranges::any_of(last_voters_, was_miscounted))
-        return forgive_all_but(*world_.cluster.data(leader));
+        return forgive_all_but(*world_.cluster.data(leader), Excuse::two_histories);
     report("S4", name(leader) + " is the leader but lacks " + std::to_string(missing) +
                      " acknowledged writes, starting with write " + std::to_string(first));
-    forgive_all();  // reported once
+    owed_.assign(owed_.size(), false);  // reported once
 }
 
 void Oracles::acknowledged(std::uint8_t via, std::uint64_t write) {
     ++findings_.counts.acknowledged;
     const auto writes = std::ssize(world_.cluster.process(via).hashes);
-    highest_ = std::max(highest_, as_clients_count(*world_.cluster.data(via), writes));
+    const ClusterId cluster = world_.cluster.data(via)->cluster;
+    const Revision revision = as_clients_count(*world_.cluster.data(via), writes);
+    for (Revision* highest : {&highest_, &highest_of_[founded_as(cluster)]})
+        *highest = std::max(*highest, revision);
     // With the record of a restore lost, the former members go on until the restored one is back.
     // What they take meanwhile is set aside with the rest of their data.
-    const ClusterId cluster = world_.cluster.data(via)->cluster;
-    if (restored_unaware_ != ClusterId{} && cluster != restored_unaware_) return;
+    if (restored_unaware_ != ClusterId{} && cluster != restored_unaware_) {
+        if (excused(Excuse::missed_restore, "S4", lasts(restored_unaware_at_))) return;
+        exposed_.push_back(write);
+    }
     if (owed_.size() <= write) owed_.resize(write + 256);
     owed_[write] = true;
     promised_.resize(owed_.size());
@@ -318,7 +326,8 @@ void Oracles::acknowledged(std::uint8_t via, std::uint64_t write) {
 }
 
 void Oracles::decided(std::uint8_t agent, const State& after, const Decision& decision) {
-    if (!after.facts.halted_because.empty() && !world_.faults.goes_on(Fault::future_event, agent))
+    if (!after.facts.halted_because.empty() &&
+        !excused(Excuse::halted_agent, "CORE", world_.faults.goes_on(Fault::future_event, agent)))
         report("CORE", name(agent) + ": " + after.facts.halted_because);
     for (Violation& one : violations(after, decision, findings_.counts.core))
         report(one.id.c_str(), "the core's own check failed on " + name(agent) + ": " + one.what);
@@ -335,7 +344,7 @@ void Oracles::note_service(std::uint8_t o) {
     const Instant now = world_.kernel.now;
     const bool is_hidden =
         world_.cluster.asks_for_passwords() && world_.config.auth_hides_service();
-    if (!world_.cluster.serves(o) || is_hidden) {
+    if (!world_.cluster.serves(o) || excused(Excuse::passwords, "S12", is_hidden)) {
         serves_since_[o] = Instant{};
         return;
     }
@@ -354,18 +363,20 @@ void Oracles::after_event() {
         note_service(o);
         if (!world_.cluster.able(o)) continue;
         // The founders could not ask this replica, which gets no more clients.
-        if (silent_at_founding_[o] && !world_.desires(o)) continue;
+        const bool was_not_asked = silent_at_founding_[o] && !world_.desires(o);
+        if (excused(Excuse::two_clusters, "S3", was_not_asked && founded_unaware())) continue;
         ++able;
         committers += " " + std::to_string(int{o});
         note_voters(o);
     }
     if (able > 0) ++findings_.counts.able;
     // For a restore without a quorum, a person has vouched that the silent replicas are down.
-    if (able > 1 && !restored_without_quorum_)
+    if (able > 1 && !excused(Excuse::vouched_down, "S3", lasts(restored_without_quorum_at_)))
         report("S3", "several leaders can commit at once: replicas" + committers);
 }
 
 void Oracles::observed(std::uint8_t agent, const Observation& observation) {
+    if (is_shelved_[agent]) old_data_returns(agent);
     knowledge_.observed(agent, observation);
     // The member may have served only during this probe.
     const auto* probed = std::get_if<ReplicaProbed>(&observation);
@@ -385,7 +396,9 @@ void Oracles::audit() {
     for (std::uint8_t o = 0; o < Network::size; ++o) {
         note_service(o);
         if (!world_.reaches_store(o)) store_cut_at_[o] = world_.kernel.now;
+        if (world_.faults.goes_on(Fault::crash_loop, o)) crash_loop_at_[o] = world_.kernel.now;
     }
+    note_healing();
     contents_.audit();
     detection_.audit();
     peace_.audit();

@@ -1,8 +1,9 @@
 // The promises of docs/guarantees.md, checked in every life with full knowledge of the world. This
-// class knows which data faults have destroyed; only that excuses a broken promise. Checks that do
-// not need this knowledge have classes of their own.
+// class knows which data faults have destroyed, and when the cluster has healed from them. Checks
+// that do not need this knowledge have classes of their own.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <map>
 #include <set>
@@ -41,6 +42,17 @@ class Oracles : private PartOfWorld {
     Instant found_at() const { return findings_.found_at(); }  // of the first finding
     const OracleCounts& counts() const { return findings_.counts; }
 
+    bool excused(Excuse excuse, const char* promise, bool holds) {
+        return findings_.excused(excuse, promise, holds);
+    }
+    // `copy` has gone on from this world: what it was forgiven counts here.
+    void take_excuses_of(const Oracles& copy) { findings_.counts.excused = copy.counts().excused; }
+    // What happened then still excuses: the cluster has not healed since, or old data has returned
+    // since it did. Zero: it never happened.
+    bool lasts(Instant at) const {
+        return at != Instant{} && std::max(at, old_data_at_) >= healed_at_;
+    }
+
     // The world calls these.
     Agreement& agreement() { return agreement_; }
     void removal_asked(std::uint8_t leader, MemberId target);
@@ -61,7 +73,7 @@ class Oracles : private PartOfWorld {
     void approved(const ClusterRecord& record, Ordinal survivor, LogPosition position);
     void losing(std::uint8_t o);  // a fault is about to change or destroy the data of this volume
     void rolled_back(std::uint8_t o);  // the fault is done: the volume has its new content
-    void came_back(std::uint8_t o) { lost_[o] = false; }  // the volume is as before its last loss
+    void came_back(std::uint8_t o);    // the volume is as before its last loss
     void rotting(std::uint8_t o);  // its data changes under a running etcd, which cannot notice it
     void rebuilt(std::uint8_t o, ClusterId from);
     // The data of a restore is about to replace that of this volume.
@@ -98,11 +110,13 @@ class Oracles : private PartOfWorld {
     Instant restored_at() const { return restored_at_; }
     // When an agent last asked etcd to remove or promote a member; zero: never.
     Instant voters_asked_at() const { return voters_asked_at_; }
+    bool record_is_in_doubt() const { return lasts(record_changed_at_); }  // after a fault
     // A cluster was founded beside another one, and no agent could have known.
-    bool founded_unaware() const { return findings_.counts.founded_unaware > 0; }
+    bool founded_unaware() const { return lasts(founded_unaware_at_); }
     // An etcd ran on a volume that went back, and nothing could show that. If the newer copy turns
     // up later, there are two histories, and a person restores one of them.
-    bool went_back_unaware() const { return findings_.counts.unknowable > 0; }
+    bool went_back_unaware() const { return lasts(went_back_unaware_at_); }
+    bool is_misled() const;  // agents may still believe a false report
     // Serving voters hold different content, and those with the right content are no quorum.
     bool content_is_undecidable() const;
     bool lost(std::uint8_t o) const { return lost_[o]; }  // a fault destroyed its history
@@ -151,7 +165,7 @@ class Oracles : private PartOfWorld {
     void check_succession(std::uint8_t leader, MemberId target);
     bool some_member_served_just_now() const;
     // The member serves, or it served when an agent decided at `decided`.
-    bool lives(std::uint8_t o, Instant decided) const;
+    bool lives(std::uint8_t o, Instant decided);
     bool in_reach(std::uint8_t voter) const;
     bool could_be_elected(std::uint8_t voter) const;
     bool content_decidable() const;
@@ -175,8 +189,12 @@ class Oracles : private PartOfWorld {
     void note_voters(std::uint8_t leader);
     void note_service(std::uint8_t o);
     void check_content(std::uint8_t leader);
-    void forgive_all();
-    void forgive_all_but(const EtcdData& data);
+    void forgive_all(Excuse why);
+    void forgive_all_but(const EtcdData& data, Excuse why);
+    void forget_revisions();
+    bool has_healed() const;
+    void note_healing();
+    void old_data_returns(std::uint8_t o);
 
     Findings findings_;
     Identities identities_;
@@ -188,13 +206,19 @@ class Oracles : private PartOfWorld {
     OperationChecks operations_;
     Agreement agreement_;
     std::map<std::uint64_t, EtcdData> installed_;  // by restore, until its epoch is in the record
-    bool restored_without_quorum_ = false;
+    Instant healed_at_;                            // the last time
+    Instant old_data_at_;  // when a volume or a record of an earlier time last returned
+    std::array<bool, Network::size> is_shelved_{};  // the cluster has healed without this volume
+    Instant founded_unaware_at_;
+    Instant went_back_unaware_at_;
+    Instant misled_at_;  // when a false report last outlasted a healing
+    Instant restored_without_quorum_at_;
+    std::array<Instant, Network::size> crash_loop_at_{};
     std::map<std::uint64_t, Ran> ran_;           // by member id
     std::set<std::uint64_t> voted_;              // the ids of all members that were ever voters
     std::vector<ClusterId> clusters_;            // all that were ever founded
     std::map<ClusterId, ClusterId> founded_as_;  // by rebuilt cluster: the one that it continues
-    bool record_was_changed_ = false;            // by a fault
-    Instant record_changed_at_;
+    Instant record_changed_at_;                  // by a fault
     // The newest revision on each volume at that instant, until the store has reached it again.
     std::array<std::optional<RecordRevision>, Network::size> unreached_revision_{};
     std::array<bool, Network::size> was_overtaken_{};  // before its agent could put it back
@@ -202,7 +226,9 @@ class Oracles : private PartOfWorld {
     std::vector<bool> owed_;      // by write: acknowledged, and no loss excuses it
     ClusterId restored_;          // the cluster that a person restored last
     ClusterId restored_unaware_;  // ... and whose record a fault then took away
-    std::vector<ClusterId> promised_;  // by write: the cluster that acknowledged it
+    Instant restored_unaware_at_;
+    std::vector<std::uint64_t> exposed_;  // writes that another cluster took once that had healed
+    std::vector<ClusterId> promised_;     // by write: the cluster that acknowledged it
     std::vector<bool> saved_;  // by write: as `owed_`, but after the loss of a majority too (S6)
     std::array<bool, Network::size> lost_{};
     bool ever_lost_ = false;
@@ -220,11 +246,13 @@ class Oracles : private PartOfWorld {
     std::vector<std::uint8_t> last_voters_;
     std::uint64_t topology_seen_ = 0;
     std::array<CommandId, Network::size> last_command_{};  // of this volume's journal
+    std::array<CommandId, Network::size> last_issued_{};   // with any journal
     std::array<Minute, Network::size> minute_{};
     std::array<Instant, Network::size> leads_since_{};
     std::vector<Approval> approved_;
-    std::map<std::uint64_t, Claim> stamped_;  // by nonce
-    Revision highest_;                        // that was ever acknowledged
+    std::map<std::uint64_t, Claim> stamped_;    // by nonce
+    Revision highest_;                          // that was ever acknowledged
+    std::map<ClusterId, Revision> highest_of_;  // ... by the cluster as it was founded or restored
     Desired desired_seen_;
     Instant scaled_at_;
     struct UnrecordedRebuild {

@@ -88,12 +88,15 @@ Span Peace::bound_of(std::size_t changes) const {
 void Peace::watch_scaling() {
     const std::uint32_t wanted = world_.store.desired.size();
     const Instant quiet_since = world_.faults.last_at();
-    // Replicas with data of a cluster that no agent knew of wait for a person.
-    // So do servers that have lost a majority of the acceptors, and members that are not adopted.
-    const bool parks = world_.oracles.founded_unaware() || world_.owner.has_members() ||
-                       world_.servers.split_off() ||
-                       (!world_.has_host() && world_.servers.has_lost_its_quorum());
-    if (!world_.faults.none_active() || wanted == 0 || parks) return scaling_.reset();
+    if (!world_.faults.none_active() || wanted == 0 || world_.owner.has_members())
+        return scaling_.reset();
+    // Replicas with data of a cluster that no agent knew of wait for a person. So do servers that
+    // have lost a majority of the acceptors.
+    const bool lacks_acceptors =
+        world_.servers.split_off() || (!world_.has_host() && world_.servers.has_lost_its_quorum());
+    if (findings_.excused(Excuse::two_clusters, "L6", world_.oracles.founded_unaware()) ||
+        findings_.excused(Excuse::quorum_lost, "L6", lacks_acceptors))
+        return scaling_.reset();
     if (scaling_ && (scaling_->quiet_since != quiet_since || scaling_->wanted != wanted))
         scaling_.reset();
     if (!scaling_) {

@@ -83,8 +83,9 @@ void Oracles::check_floor(std::uint8_t o, const EtcdData& data) {
     if (data.served < floor) report("S18", subject + " after " + to_text(data.served));
     for (const std::uint8_t voter : last_voters_) {
         const EtcdData* theirs = world_.cluster.data(voter);
-        if (theirs == nullptr || lost_[voter] || theirs->cluster != data.cluster) continue;
-        if (theirs->served != Version{} && theirs->served < floor)
+        if (theirs == nullptr || theirs->cluster != data.cluster) continue;
+        if (theirs->served != Version{} && theirs->served < floor &&
+            !excused(Excuse::lost_voter, "S18", lost_[voter]))
             report("S18",
                    subject + " while " + name(voter) + " has run " + to_text(theirs->served));
     }
@@ -113,7 +114,7 @@ bool Oracles::remembers(std::uint8_t peer, std::uint8_t o, MemberId id, LogPosit
 
 bool Oracles::some_agent_remembers(std::uint8_t o, MemberId id, LogPosition last) const {
     for (std::uint8_t peer = 0; peer < Network::size; ++peer)
-        if (peer != o && !world_.agents[peer]->ever_reported_falsely() &&
+        if (peer != o && !lasts(world_.agents[peer]->reported_falsely_at()) &&
             remembers(peer, o, id, last))
             return true;
     return false;
@@ -121,18 +122,21 @@ bool Oracles::some_agent_remembers(std::uint8_t o, MemberId id, LogPosition last
 
 // A rolled-back volume may have the nonce of the last start and reach the recorded high-water mark.
 // Then only the memory of other agents can show the rollback, so S5 covers the recorded mark and
-// the memory of agents within reach. Any other such start is excused and counted in `unknowable`:
+// the memory of agents within reach. Any other such start is excused:
 // together with a member that is down it may lose writes that were acknowledged since.
 void Oracles::excuse_start(std::uint8_t o, const EtcdData& data) {
     // The agent that knew the newer record may have ended, or been paused or cut off since.
     if (loss_witness_[o] && !can_write_back(*loss_witness_[o])) note_loss_witness(o);
-    const bool excused = no_agent_can_detect(o, data) || misled(o, data);
+    const bool is_unseen = no_agent_can_detect(o, data);
+    Excuse why = is_unseen ? Excuse::unseen_rollback : Excuse::misled_joiner;
+    for (std::uint8_t peer = 0; is_unseen && peer < Network::size; ++peer)
+        if (peer != o && remembers(peer, o, data.id, data.last())) why = Excuse::false_reports;
     same_start_[o] = MemberId{};
-    if (!excused) return;
-    ++findings_.counts.unknowable;
+    if (!excused(why, "S5", is_unseen || misled(o, data))) return;
+    went_back_unaware_at_ = world_.kernel.now;
     started_unaware_[o] = true;
     looks_honest_[o] = true;
-    forgive_all_but(data);
+    forgive_all_but(data, why);
     ran_[data.id.value] = Ran{data.last(), data.term, o};
 }
 
@@ -150,8 +154,7 @@ bool Oracles::misled(std::uint8_t o, const EtcdData& data) const {
         const std::vector<View>& listed = world_.cluster.process(peer).conf;
         const auto view = std::ranges::find(listed, data.id, &View::id);
         if (peer == o || view == listed.end()) continue;
-        const bool went_back =
-            findings_.counts.unknowable > 0 && world_.cluster.able_leader() == peer;
+        const bool went_back = went_back_unaware() && world_.cluster.able_leader() == peer;
         if (lost_[peer] || (went_back && view->learner)) return true;
     }
     return false;

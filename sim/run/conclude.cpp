@@ -308,35 +308,49 @@ Conclusion conclude(World& world, Operator person) {
     if (!world.has_host() && world.oracles.went_back_unaware())
         recoverable = recoverable && world.oracles.recoverable();
     // An old record may also prevail only after the faults have ended.
+    bool is_outvoted = false;
     for (std::uint8_t o = 0; o < World::size; ++o)
-        if (world.oracles.old_record_has_prevailed(o))
-            recoverable = recoverable && world.oracles.recoverable();
+        is_outvoted |= world.oracles.old_record_has_prevailed(o);
+    if (is_outvoted) recoverable = recoverable && world.oracles.recoverable();
     const auto after = [&] { return world.kernel.now - quiet; };
     if (settled) return {Ending::converged, "", after()};
-    // Until all members are adopted, their owner repairs them.
-    if (world.owner.has_members() && !world.owner.obstacle().empty())
-        return {Ending::parked, "the adoption cannot go on: " + world.owner.obstacle(), after()};
-    if (world.owner.has_members() && needed_voter_has_another_history(world, false))
-        return {Ending::parked, "the adoption cannot go on: a voter has another history", after()};
+    const auto excused = [&](Excuse excuse, bool holds) {
+        return world.oracles.excused(excuse, "L1", holds);
+    };
     const auto parked = world.parked();
-    std::string what;
-    // Two clusters were founded, and no agent could know of both: a person chooses.
-    if (parked && world.oracles.founded_unaware()) return {Ending::parked, *parked, after()};
-    if (parked && world.oracles.content_is_undecidable()) return {Ending::parked, *parked, after()};
-    if (parked && has_two_histories(world)) return {Ending::parked, *parked, after()};
-    if (!parked && needed_voter_has_another_history(world, recoverable))
-        return {Ending::parked, "a voter that the quorum needs has another history", after()};
-    // After a person removed a member, it may not know of that (class operator, excuses L1).
-    const bool left_by_hand = world.by_hand_at != Instant{} && !world.cluster.able_leader();
+    // Until all members are adopted, their owner repairs them.
+    if (world.owner.has_members()) {
+        const std::string obstacle = world.owner.obstacle();
+        if (excused(Excuse::owner_repairs, !obstacle.empty()))
+            return {parked ? Ending::parked : Ending::waiting,
+                    "the adoption cannot go on: " + obstacle, after()};
+        if (excused(Excuse::another_history, needed_voter_has_another_history(world, false)))
+            return {Ending::gap, "the adoption cannot go on: a voter has another history", after()};
+    }
+    // In each of these cases a person chooses.
+    if (parked && (excused(Excuse::two_clusters, world.oracles.founded_unaware()) ||
+                   excused(Excuse::undecided_content, world.oracles.content_is_undecidable()) ||
+                   excused(Excuse::two_histories, has_two_histories(world))))
+        return {Ending::parked, *parked, after()};
+    if (!parked &&
+        excused(Excuse::another_history, needed_voter_has_another_history(world, recoverable)))
+        return {Ending::gap, "a voter that the quorum needs has another history", after()};
+    // After a person removed a member, it may not know of that.
+    const bool left_by_hand = world.oracles.lasts(world.by_hand_at) && !world.cluster.able_leader();
     // After false reports a replica may park although its volume is whole. A person then decides.
-    const bool misled = world.faults.ever_took(Fault::false_reports);
-    if ((!recoverable || left_by_hand || misled) && parked) {
+    const bool misled = world.oracles.is_misled();
+    std::string what;
+    if (parked && (excused(Excuse::outvoted_record, !recoverable && is_outvoted) ||
+                   excused(Excuse::quorum_lost, !recoverable) ||
+                   excused(Excuse::removed_by_hand, left_by_hand) ||
+                   excused(Excuse::false_reports, misled))) {
         if (person == Operator::absent || world.cluster.able_leader() || !approve(world))
             return {Ending::parked, *parked, after()};
         settled = settles_when_scaled(world, bound);
         if (settled) return {Ending::converged, "rebuilt from the best survivor", after()};
         const auto again = world.parked();
-        if (again && (misled || !world.oracles.recoverable()))
+        if (again && (excused(Excuse::quorum_lost, !world.oracles.recoverable()) ||
+                      excused(Excuse::false_reports, misled)))
             return {Ending::parked, *again, after()};
         what = "after the approved rebuild: ";
     }
@@ -360,8 +374,10 @@ std::string follow_next_steps(World& world) {
         if (!world.parked()) return done + " did not settle the cluster: " + world.why_not_steady();
     }
     const auto parked = world.parked();
-    if (!parked || !world.oracles.recoverable() || world.oracles.founded_unaware() ||
-        world.oracles.went_back_unaware())
+    Oracles& oracles = world.oracles;
+    if (!parked || oracles.excused(Excuse::quorum_lost, "L7", !oracles.recoverable()) ||
+        oracles.excused(Excuse::two_clusters, "L7", oracles.founded_unaware()) ||
+        oracles.excused(Excuse::two_histories, "L7", oracles.went_back_unaware()))
         return {};
     return (done.empty() ? "none is available" : done + " left the cluster parked") + ": " +
            *parked;

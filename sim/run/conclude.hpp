@@ -13,7 +13,9 @@ namespace quorate::sim {
 
 enum class Ending : std::uint8_t {
     converged,
-    parked,  // for a valid reason: no agent may go on with what is left
+    parked,   // for a valid reason: no agent may go on with what is left
+    waiting,  // an adoption waits for the owner of the members, and no agent has parked
+    gap,      // a promise is not kept, in a way that the manual names (sim/oracles/excuses.cpp)
     broke_safety,
     did_not_settle,
     simulator_fault,

@@ -73,11 +73,13 @@ bool Course::go_on() {
 RunVerdict Course::end() {
     Conclusion end;
     if (!broken()) end = conclude(world_, tape_.approves ? Operator::approves : Operator::absent);
-    if (!broken() && end.ending == Ending::parked && !world_.owner.has_members()) {
+    const bool needs_a_person = end.ending == Ending::parked || end.ending == Ending::gap;
+    if (!broken() && needs_a_person && !world_.owner.has_members()) {
         World after(world_);  // this life ends here; what a person does then is another one
         if (after.watched() && !after.config.onlooker->stays_for_next_steps())
             after.config.onlooker = nullptr;
         const std::string why = follow_next_steps(after);
+        world_.oracles.take_excuses_of(after.oracles);
         if (!why.empty()) end = {Ending::did_not_settle, "next steps: " + why, end.settled_after};
     }
     if (!broken()) world_.oracles.finish();

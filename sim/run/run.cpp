@@ -14,6 +14,10 @@ const char* name_of(Ending ending) {
             return "PASS converged";
         case Ending::parked:
             return "PASS parked";
+        case Ending::waiting:
+            return "PASS waiting";
+        case Ending::gap:
+            return "GAP";
         case Ending::broke_safety:
             return "FAIL safety";
         case Ending::did_not_settle:
@@ -28,10 +32,17 @@ const char* name_of(Ending ending) {
     return "?";
 }
 
+std::string RunVerdict::name() const {
+    const std::string word = name_of(ending);
+    return ending == Ending::gap ? word + " " + first_used(counts.excused, ExcuseKind::gap) : word;
+}
+
 int RunVerdict::exit_code() const {
     switch (ending) {
         case Ending::converged:
         case Ending::parked:
+        case Ending::waiting:
+        case Ending::gap:
             return 0;
         case Ending::broke_safety:
             return 10;
@@ -92,7 +103,7 @@ RunVerdict run_noted(const Tape& tape, std::vector<Released>& into) {
 RunVerdict run_seed(const RunOptions& options) { return run_tape(draw_tape(options)); }
 
 std::string ending_of(const RunVerdict& verdict) {
-    return verdict.good() ? name_of(verdict.ending) : "FAIL " + verdict.signature();
+    return verdict.good() ? verdict.name() : "FAIL " + verdict.signature();
 }
 
 std::string text_of(const RunVerdict& verdict) {
@@ -100,7 +111,7 @@ std::string text_of(const RunVerdict& verdict) {
     std::snprintf(line, sizeof line,
                   "%s seed=%" PRIu64 " digest=%016" PRIx64 " events=%" PRIu64
                   " virtual=%.0fs faults=%" PRIu64 " writes=%" PRIu64 " settled=%.0fs",
-                  name_of(verdict.ending), verdict.seed, verdict.digest, verdict.events,
+                  verdict.name().c_str(), verdict.seed, verdict.digest, verdict.events,
                   static_cast<double>(verdict.virtual_time.us) / 1e6, verdict.faults,
                   verdict.acknowledged, static_cast<double>(verdict.settled_after.us) / 1e6);
     std::string text = line;

@@ -49,8 +49,10 @@ struct RunVerdict : Figures {
     std::string what;  // the first violation, or why it did not settle
     std::vector<Violation> violations;
 
-    bool good() const { return ending == Ending::converged || ending == Ending::parked; }
-    int exit_code() const;  // docs/reference/commands.md#exit-codes
+    // Nothing new was found: true also for a known gap.
+    bool good() const { return exit_code() == 0; }
+    std::string name() const;  // of the ending; a gap has its own: "GAP another_history"
+    int exit_code() const;     // docs/reference/commands.md#exit-codes
     // The id of the broken promise: "S5", "L1" for a cluster that did not settle, "SIM" for a fault
     // of the simulator itself. Empty: no promise is broken.
     std::string broken() const;
@@ -59,7 +61,7 @@ struct RunVerdict : Figures {
     std::string signature() const;
 };
 
-// "PASS converged", or "FAIL " and the signature. The last line of a golden block.
+// The name of the ending, or "FAIL " and the signature. The last line of a golden block.
 std::string ending_of(const RunVerdict& verdict);
 
 struct LifeOptions {

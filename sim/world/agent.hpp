@@ -95,11 +95,7 @@ class Agent final : private PartOfWorld,
     bool posts_twice() const { return twice_; }
     Instant reported_falsely_at() const { return reported_falsely_at_; }
     // `how`: the number of the fault, which selects what is false; nullopt: its reports are true.
-    void report_falsely(std::optional<std::uint32_t> how) {
-        false_reports_ = how;
-        ever_false_ = ever_false_ || how;
-    }
-    bool ever_reported_falsely() const { return ever_false_; }
+    void report_falsely(std::optional<std::uint32_t> how) { false_reports_ = how; }
     bool ages() const { return !frozen_ && pace_ != standing_pace; }  // its clock moves
     void post(Observation observation);
     // Posts an observation of a newer release, as from its journal or an adapter.
@@ -235,7 +231,6 @@ class Agent final : private PartOfWorld,
     bool twice_ = false;
     std::optional<std::uint32_t> false_reports_;
     Instant reported_falsely_at_;
-    bool ever_false_ = false;
     Span ahead_;
     Span wall_;
     std::int64_t pace_ = usual_pace;

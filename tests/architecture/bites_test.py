@@ -246,6 +246,26 @@ class GuaranteesDoc(Folder):
         self.change("sim/oracles/peace.cpp", 'report("L8"', 'report("L88"')
         self.assertRaisesRegex(ValueError, "does not have L88", self.tool.stale, self.folder)
 
+    def test_a_changed_excuse_makes_the_page_stale(self):
+        self.change(self.tool.EXCUSES, "with the next command", "with the last command")
+        self.assertIn("with the last command", " ".join(self.tool.stale(self.folder)))
+
+    def test_an_excuse_without_an_end_is_found(self):
+        self.change(self.tool.EXCUSES, '"with the next command"', '""')
+        self.assertRaisesRegex(ValueError, "not a whole row: .*lost_journal", self.tool.stale, self.folder)
+
+    def test_an_excuse_that_no_check_asks_for_is_found(self):
+        self.change("sim/oracles/commands.cpp", 'Excuse::lost_journal, "S16"', "")
+        self.assertRaisesRegex(ValueError, "no check asks for lost_journal", self.tool.stale, self.folder)
+
+    def test_an_excuse_for_another_promise_is_found(self):
+        self.change("sim/oracles/commands.cpp", 'lost_journal, "S16"', 'lost_journal, "S1"')
+        self.assertRaisesRegex(ValueError, "lost_journal does not name S1", self.tool.stale, self.folder)
+
+    def test_an_excuse_for_the_rest_of_a_life_is_found(self):
+        self.change("sim/oracles/losses.cpp", "lasts(crash_loop_at_[o])", "world_.faults.ever_took(Fault::crash_loop)")
+        self.assertRaisesRegex(ValueError, "losses.cpp asks whether a fault ever", self.tool.stale, self.folder)
+
 
 class Citations(Folder):
     def said(self, text, name="core/step.cpp"):

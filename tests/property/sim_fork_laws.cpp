@@ -30,6 +30,8 @@ std::string verdict_text(const RunVerdict& verdict) {
     const auto add = [&](std::uint64_t number) { text += " " + std::to_string(number); };
     for (const OracleCounter& counter : oracle_counters)
         add(verdict.counts.*counter.place);
+    for (const std::uint64_t uses : verdict.counts.excused)
+        add(uses);
     for (const Episodes::Count& count : verdict.injected) {
         add(count.asked);
         add(count.took);

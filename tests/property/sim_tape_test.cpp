@@ -65,15 +65,6 @@ TEST(Tape, OnlyTheFaultsThatWereAskedForAreDrawn) {
     EXPECT_EQ("nonsense", unknown);
 }
 
-TEST(Faults, OnlyALossOrAPersonMayExcuseWhatWasAcknowledged) {
-    for (std::size_t i = 0; i < faults_count; ++i) {
-        const FaultKind& kind = kind_of(static_cast<Fault>(i));
-        const bool excuses = std::string(kind.excuses).find("S4") != std::string::npos;
-        EXPECT_FALSE(excuses && kind.fault_class == FaultClass::transient) << kind.verb;
-        EXPECT_TRUE(excuses || kind.fault_class != FaultClass::data_loss) << kind.verb;
-    }
-}
-
 Episode some(const FaultKind& kind) {
     Episode episode;
     episode.fault = kind.fault;

@@ -4,10 +4,15 @@
 
 #include "adapters/json/reader.hpp"
 
+namespace quorate::sim {
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(ExcuseTally, lives, in_a_gap, excused, lives_by_row, uses)
+}
+
 namespace quorate::cli {
 
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(JobPart, index, count)
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(PartReport, part, job, lives, exit_code, failures, scenarios)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(PartReport, part, job, lives, exit_code, failures, scenarios,
+                                   gaps, excuses)
 
 namespace {
 
@@ -101,6 +106,8 @@ Gathered gather(std::istream& logs) {
             sum.exit_code = report.exit_code;
         sum.failures.insert(sum.failures.end(), report.failures.begin(), report.failures.end());
         sum.scenarios.merge(report.scenarios);
+        sum.gaps.insert(sum.gaps.end(), report.gaps.begin(), report.gaps.end());
+        sim::add(sum.excuses, report.excuses);
     }
     return all;
 }

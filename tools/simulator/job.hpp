@@ -9,6 +9,8 @@
 #include <string>
 #include <vector>
 
+#include "sim/oracles/excuses.hpp"
+
 namespace quorate::cli {
 
 inline constexpr unsigned job_pods_max = 10'000;
@@ -40,6 +42,8 @@ struct PartReport {
     int exit_code = 0;
     std::vector<std::string> failures = {};             // a line for each life
     std::map<std::string, std::string> scenarios = {};  // reduced failures, by their file names
+    std::vector<std::string> gaps = {};                 // a line for each life
+    sim::ExcuseTally excuses = {};
 };
 std::string line_of(const PartReport& report);
 

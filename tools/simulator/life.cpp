@@ -84,6 +84,12 @@ int status_of(const sim::LivedScript& lived) {
     return lived.differs.empty() ? 0 : conformance;
 }
 
+// A scenario of a known gap holds its claim, and is no PASS.
+const char* word_for(const sim::LivedScript& lived, bool holds) {
+    if (!holds) return "FAIL ";
+    return lived.outcome.ending.starts_with(sim::name_of(sim::Ending::gap)) ? "GAP " : "PASS ";
+}
+
 // How the life differs from its claim and from its golden block.
 std::string what_differs(const sim::LivedScript& lived) {
     std::string text;
@@ -114,7 +120,7 @@ Result<int> live_scenario(const std::string& text, Detail detail, const std::str
     const sim::LivedScript lived =
         sim::live_script(text, report.empty() ? narration.onlooker() : &reporter);
     const int exit = status_of(lived);
-    std::cout << (exit == 0 ? "PASS " : "FAIL ") << lived.outcome.claim << "\n"
+    std::cout << word_for(lived, exit == 0) << lived.outcome.claim << "\n"
               << what_differs(lived) << narration.text() << std::flush;
     return reporter.write(report, "a scenario", exit);
 }
@@ -127,7 +133,7 @@ Result<int> rewrite_scenario(const std::string& file, const std::string& text) {
         out << sim::with_golden(text, lived.transcript) << std::flush;
         if (!out) return bad_input(file + ": cannot be written");
     }
-    std::cout << (good ? "PASS " : "FAIL ") << lived.outcome.claim << "\n"
+    std::cout << word_for(lived, good) << lived.outcome.claim << "\n"
               << what_differs(lived) << std::flush;
     return good ? 0 : status_of(lived);
 }

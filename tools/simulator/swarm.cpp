@@ -30,11 +30,10 @@ void add(SwarmReport& report, const RunVerdict& verdict) {
     }
     report.coverage.merge(verdict.coverage);
     if (verdict.ending == sim::Ending::parked) ++report.parked;
-    if (verdict.good()) return;
-    const auto place =
-        std::upper_bound(report.failures.begin(), report.failures.end(), verdict,
-                         [](const RunVerdict& a, const RunVerdict& b) { return a.seed < b.seed; });
-    report.failures.insert(place, verdict);
+    sim::add(report.excuses, sim::tally_of(verdict.counts.excused));
+    if (verdict.good() && verdict.ending != sim::Ending::gap) return;
+    std::vector<RunVerdict>& kept = verdict.good() ? report.gaps : report.failures;
+    kept.insert(std::ranges::upper_bound(kept, verdict.seed, {}, &RunVerdict::seed), verdict);
 }
 
 std::optional<std::uint64_t> number_in(const std::string& text) {
@@ -114,7 +113,7 @@ SwarmReport run_swarm(
 }
 
 std::string text_of(const SwarmReport& report) {
-    std::string text;
+    std::string text = sim::text_of(report.excuses) + "what was checked:\n";
     for (const sim::OracleCounter& counter : sim::oracle_counters) {
         const std::uint64_t count = report.counts.*counter.place;
         text += "  " + std::to_string(count) + "  " + counter.name;

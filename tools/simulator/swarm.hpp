@@ -38,7 +38,9 @@ struct SwarmReport {
     sim::OracleCounts counts;
     std::array<sim::Episodes::Count, sim::faults_count> injected{};
     sim::Coverage coverage;
+    sim::ExcuseTally excuses;
     std::vector<sim::RunVerdict> failures;  // by seed
+    std::vector<sim::RunVerdict> gaps;      // by seed
 
     // The worst failure: safety before liveness, then the lowest seed. Null: nothing failed.
     const sim::RunVerdict* gravest() const;
@@ -51,7 +53,8 @@ SwarmReport run_swarm(
     const SwarmOptions& options, const std::atomic<bool>& stop,
     const std::function<void(const SwarmReport&, const sim::RunVerdict&)>& on_verdict);
 
-// How often each oracle had something to check, and how many coverage cells were reached.
+// What was forgiven, how often each oracle had something to check, and how many coverage cells were
+// reached.
 std::string text_of(const SwarmReport& report);
 
 }  // namespace quorate::cli

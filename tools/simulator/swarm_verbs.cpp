@@ -167,6 +167,9 @@ Result<void> live_part(SwarmArguments asked) {
     own.exit_code = report.exit_code();
     for (const sim::RunVerdict& failure : report.failures)
         own.failures.push_back(sim::text_of(failure));
+    for (const sim::RunVerdict& gap : report.gaps)
+        own.gaps.push_back(sim::text_of(gap));
+    own.excuses = report.excuses;
     if (!asked.failures.empty()) write_bundles(asked, report);
     std::error_code none;  // without failures there is no folder
     for (const auto& file : std::filesystem::directory_iterator(asked.failures, none))
@@ -181,12 +184,16 @@ Result<int> gather_parts(const SwarmArguments& asked) {
         return bad_input("stdin: " + trouble +
                          "; give it the output of kubectl logs --selector "
                          "job-name=quorate-sim --tail=-1 once the Job is complete");
-    const char* outcome = sum.exit_code != 0 ? "FAIL" : missing.empty() ? "PASS" : "UNFINISHED";
+    const char* finished = sum.gaps.empty() ? "PASS" : "GAP";
+    const char* outcome = sum.exit_code != 0 ? "FAIL" : missing.empty() ? finished : "UNFINISHED";
     std::cout << outcome << " seeds=" << sum.lives << " failed=" << sum.failures.size()
               << " pods=" << sum.part.count - missing.size() << "\n"
               << sum.job << "\n";
     for (const std::string& failure : sum.failures)
         std::cout << failure << "\n";
+    for (const std::string& gap : sum.gaps)
+        std::cout << gap << "\n";
+    std::cout << sim::text_of(sum.excuses);
     for (const auto& [name, scenario] : sum.scenarios)
         QUORATE_TRY(
             keep_failure(asked.failures.empty() ? "failures" : asked.failures, name, scenario));
@@ -211,6 +218,8 @@ Result<int> swarm(const SwarmArguments& asked) {
     std::cout << verdict_line(report, took.count()) << "\n";
     for (const sim::RunVerdict& failure : report.failures)
         std::cout << sim::text_of(failure) << "\n";
+    for (const sim::RunVerdict& gap : report.gaps)
+        std::cout << sim::text_of(gap) << "\n";
     std::cout << text_of(report) << std::flush;
     if (!asked.failures.empty()) write_bundles(asked, report);
     return report.exit_code();

@@ -19,7 +19,7 @@ std::uint64_t per_second(std::uint64_t events, double seconds) {
 // "FAIL safety S5 seed=17"
 std::string outcome_of(const sim::RunVerdict& verdict) {
     const std::string broken = verdict.broken();
-    return sim::name_of(verdict.ending) + (broken.empty() ? "" : " " + broken) +
+    return verdict.name() + (broken.empty() ? "" : " " + broken) +
            " seed=" + std::to_string(verdict.seed);
 }
 
@@ -42,6 +42,7 @@ std::string verdict_line(const sim::RunVerdict& verdict, double seconds, std::si
 
 std::string verdict_line(const SwarmReport& report, double seconds) {
     const sim::RunVerdict* gravest = report.gravest();
+    if (gravest == nullptr && !report.gaps.empty()) gravest = &report.gaps.front();
     return (gravest == nullptr ? "PASS" : outcome_of(*gravest)) +
            formatted(" seeds=%" PRIu64 " failed=%zu parked=%" PRIu64 " commit=%s", report.lives,
                      report.failures.size(), report.parked, commit()) +

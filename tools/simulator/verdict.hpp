@@ -1,5 +1,6 @@
-// The first line of output, for one life and for many: PASS or FAIL, the class, and the promise
-// that broke, then key=value pairs to copy into an issue. Pure, except that it reads the commit.
+// The first line of output, for one life and for many: PASS, GAP or FAIL, the class, and the
+// promise that broke, then key=value pairs to copy into an issue. Pure, except that it reads the
+// commit.
 #pragma once
 
 #include <string>

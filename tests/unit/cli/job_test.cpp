@@ -38,6 +38,17 @@ TEST(SimulatorJob, GathersTheFailuresOfAllPodsWithTheGravestExitCode) {
     EXPECT_TRUE(all.missing.empty() && all.trouble.empty());
 }
 
+TEST(SimulatorJob, GathersGapsAndExcuses) {
+    sim::ExcuseCounts uses{};
+    uses.front() = 3;
+    const Gathered all =
+        gathered_from(line_of({{0, 2}, "j", 1, 0, {}, {}, {"a"}, sim::tally_of(uses)}) +
+                      line_of({{1, 2}, "j", 1, 0, {}, {}, {}, sim::tally_of(uses)}));
+    EXPECT_THAT(all.sum.gaps, testing::ElementsAre("a"));
+    EXPECT_EQ(all.sum.excuses.excused, 2U);
+    EXPECT_EQ(all.sum.excuses.uses.front(), 6U);
+}
+
 TEST(SimulatorJob, APodThatRanTwiceDoesNotStandForOneThatIsMissing) {
     const Gathered all = gathered_from(line_of({{0, 2}, "j", 5}) + line_of({{0, 2}, "j", 5}));
     EXPECT_EQ(all.sum.lives, 5U);

@@ -36,6 +36,9 @@ TEST(Swarm, LivesEachSeedOnceAndTheSameWithAnyNumberOfProcesses) {
     EXPECT_EQ(alone.digest, together.digest);
     EXPECT_EQ(alone.events, together.events);
     EXPECT_EQ(alone.counts.released, together.counts.released);
+    EXPECT_EQ(alone.excuses.lives, 6U);
+    EXPECT_EQ(alone.excuses.uses, together.excuses.uses);
+    EXPECT_NE(text_of(alone).find(sim::text_of(alone.excuses)), std::string::npos);
     SwarmOptions others = few(1);
     others.first = 2;
     others.last = 7;

@@ -63,6 +63,20 @@ TEST(Verdict, ASwarmIsAsBadAsItsGravestLife) {
     EXPECT_TRUE(verdict_line(report, 3).starts_with("FAIL safety S5 seed=5 seeds=4000 failed=3 "));
 }
 
+TEST(Verdict, AKnownGapIsNoPassAndNoFailure) {
+    sim::RunVerdict gap = life(7);
+    gap.ending = sim::Ending::gap;
+    gap.counts.excused[static_cast<std::size_t>(sim::Excuse::another_history)] = 1;
+    EXPECT_TRUE(verdict_line(gap, 1, 0).starts_with("GAP another_history seed=7 commit="));
+    EXPECT_EQ(gap.exit_code(), 0);
+    SwarmReport report;
+    report.gaps = {gap};
+    EXPECT_TRUE(verdict_line(report, 1).starts_with("GAP another_history seed=7 seeds="));
+    EXPECT_EQ(report.exit_code(), 0);
+    report.failures = {unsettled(9)};
+    EXPECT_TRUE(verdict_line(report, 1).starts_with("FAIL liveness L1 seed=9 "));
+}
+
 TEST(Verdict, ALifeThatTookNoTimeIsNotDividedBy) {
     EXPECT_NE(verdict_line(life(7), 0, 0).find(" events/s=0 "), std::string::npos);
 }
