@@ -161,7 +161,7 @@ TEST_F(LongMigratingServers,
     await("the restore of the copy", [&] { return status(at('b'))["operation"].is_object(); });
     at('a').power_off();
     ASSERT_EQ(migration_on(at('b'))["phase"], "copying");
-    await_step(at('b'), "server a does not answer");
+    await_step(at('b'), "server a: the server does not answer");
     ASSERT_TRUE(load.goes_on());
     at('a').start();
     ASSERT_EQ(apply.await_exit(), 0);

@@ -1,4 +1,5 @@
 #include "tools/quorate/server/migration.hpp"
+#include "tools/cli/replica_names.hpp"
 
 #include <algorithm>
 #include <csignal>
@@ -285,7 +286,7 @@ class RunningCluster final : public migration::MigrationTarget {
         std::string found;
         for (const Finding& problem : cluster_->status().value_or(ClusterStatus()).problems)
             if (problem.topic == Topic::agent || problem.topic >= Topic::quorum)
-                found = agent::headline_of(problem);
+                found = with_names(agent::headline_of(problem));
         return found;
     }
 
