@@ -18,15 +18,9 @@ constexpr Span history_read_time = seconds(2);
 std::optional<Revision> stored_revision(store::ObjectStore& store, const backup::Origin& origin) {
     const auto listed = backup::list_snapshots(store);
     if (!listed) return std::nullopt;
-    std::optional<Revision> newest;
-    for (const backup::Manifest& snapshot : listed->snapshots) {
-        if (snapshot.origin.lineage != origin.lineage || snapshot.origin.epoch != origin.epoch)
-            continue;
-        const auto pieces = backup::pieces_of(listed->objects, snapshot);
-        newest = std::max(newest.value_or(Revision{}),
-                          pieces.empty() ? snapshot.content.revision : pieces.back().last);
-    }
-    return newest;
+    return newest_revision(*listed, [&](const backup::Origin& of) {
+        return of.lineage == origin.lineage && of.epoch == origin.epoch;
+    });
 }
 
 // Whether the member's history after `stored` shows a deletion of these keys. False also when that
@@ -43,6 +37,18 @@ bool is_deleted_after(etcd::Client& member, Revision stored, const KeySelection&
 }
 
 }  // namespace
+
+std::optional<Revision> newest_revision(const backup::Listed& listed,
+                                        const std::function<bool(const backup::Origin&)>& counts) {
+    std::optional<Revision> newest;
+    for (const backup::Manifest& snapshot : listed.snapshots) {
+        if (!counts(snapshot.origin)) continue;
+        const auto pieces = backup::pieces_of(listed.objects, snapshot);
+        newest = std::max(newest.value_or(Revision{}),
+                          pieces.empty() ? snapshot.content.revision : pieces.back().last);
+    }
+    return newest;
+}
 
 void await_deletion_in_backup(Source& source, const ServingMember& member) {
     if (source.moment.deleted_key.empty() || !source.name.empty()) return;

@@ -2,6 +2,9 @@
 // happened would find none, or an older one, so it first waits for the backup.
 #pragma once
 
+#include <functional>
+#include <optional>
+
 #include "tools/quorate/remote/member.hpp"
 #include "tools/quorate/restore/source.hpp"
 
@@ -11,5 +14,9 @@ namespace quorate::cli {
 // has now. If the store stays behind and the member's own history shows the deletion, the moment of
 // `source` becomes the store's newest state. Prints a warning whenever the store stays behind.
 void await_deletion_in_backup(Source& source, const ServingMember& member);
+
+// Of the snapshots whose origin counts, with the changes after them. nullopt: there is none.
+std::optional<Revision> newest_revision(const backup::Listed& listed,
+                                        const std::function<bool(const backup::Origin&)>& counts);
 
 }  // namespace quorate::cli

@@ -5,8 +5,8 @@
 #include <thread>
 
 #include "adapters/backup/snapshot.hpp"
-#include "adapters/backup/tail.hpp"
 #include "tools/quorate/print/status_text.hpp"
+#include "tools/quorate/restore/await_backup.hpp"
 #include "tools/quorate/restore/restores.hpp"
 
 namespace quorate::cli {
@@ -20,13 +20,10 @@ Result<Revision> newest_revision_in(const std::string& place, const Lineage& lin
     const auto store = QUORATE_TRY(store::open_store(place));
     const auto listed = QUORATE_TRY(backup::list_snapshots(*store));
     if (!listed.damaged.empty()) return tl::unexpected(listed.damaged.front());
-    Revision newest;
-    for (const backup::Manifest& snapshot : listed.snapshots) {
-        if (snapshot.origin.lineage != lineage || snapshot.origin.epoch < epoch) continue;
-        const auto pieces = backup::pieces_of(listed.objects, snapshot);
-        newest = std::max(newest, pieces.empty() ? snapshot.content.revision : pieces.back().last);
-    }
-    return newest;
+    const auto counts = [&](const backup::Origin& of) {
+        return of.lineage == lineage && of.epoch >= epoch;
+    };
+    return newest_revision(listed, counts).value_or(Revision{});
 }
 
 Result<Revision> revision_of_backup(const Remote& target, const ClusterStatus& status) {
