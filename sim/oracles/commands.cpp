@@ -276,6 +276,12 @@ void Oracles::changing(std::uint8_t agent, const Command& command, Fence fence) 
     if (const auto* remove = std::get_if<RemoveMember>(&command.body))
         for (const View& view : conf)
             if (view.id == remove->member_id && !view.learner) check_evidence_of_loss(agent, view);
+    // etcd refuses a second member with the same peer URL, but not one with a former URL.
+    if (const auto* add = std::get_if<AddLearner>(&command.body))
+        for (const View& view : conf)
+            if (view.ordinal == add->ordinal.value && view.has_other_url)
+                report("S10",
+                       name(Ordinal{agent}) + " adds a second member for " + name(add->ordinal));
     const bool members = std::holds_alternative<AddLearner>(command.body) ||
                          std::holds_alternative<PromoteMember>(command.body) ||
                          std::holds_alternative<RemoveMember>(command.body);

@@ -18,7 +18,7 @@ void Identities::listed(std::uint8_t o) {
         for (std::size_t j = 0; j < i; ++j) {
             const View& other = p.conf[j];
             if (one.id == other.id) findings_.report("S10", hex(one.id) + " is listed twice");
-            if (one.ordinal == other.ordinal)
+            if (one.ordinal == other.ordinal && one.has_other_url == other.has_other_url)
                 findings_.report("S10", hex(one.id) + " and " + hex(other.id) +
                                             " have the peer URL of " + name(one.ordinal));
             if (one.started && other.started && one.name == other.name)
