@@ -267,6 +267,12 @@ bool etcd_still_runs(const State& state) { return !etcd_is_at_rest(state); }
 bool reason_is_gone(const View& view) {
     return view.volume.verdict != VolumeVerdict::wait && view.volume.verdict != VolumeVerdict::park;
 }
+// The reason of condemned data is not found again: it came with an exit of etcd.
+bool reason_has_changed(const View& view) {
+    const ReplicaState& replica = view.state.replica;
+    return view.volume.verdict == VolumeVerdict::park && !replica.condemned &&
+           view.volume.reason != replica.reason;
+}
 
 using ReplicaTurn = Turn<ReplicaState>;
 
@@ -489,7 +495,9 @@ constexpr Rule<ReplicaState, View> rules[] = {
 
     {R47,  parked,             agent_may_stop,                start_over,          examining,          "the agent is stopping"},
     {wait, parked,             etcd_still_runs},
-    {R26,  parked,             reason_is_gone,                start_over,          examining,          "manual action is no longer required"}
+    {R26,  parked,             reason_is_gone,                start_over,          examining,          "manual action is no longer required"},
+    // A person has removed one cause, and must be told the next.
+    {RuleId{}, parked,         reason_has_changed,            as_found<park>,      parked,             {}},
 };
 // clang-format on
 

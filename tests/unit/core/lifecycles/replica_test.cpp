@@ -56,8 +56,9 @@ State rebuilding() {
     return state;
 }
 State parked() {
-    State state = in(ReplicaPhase::parked);
+    State state = in(ReplicaPhase::examining);
     state.facts.disk->in_use = true;
+    state.replica = turn_replica(state)->next;
     return state;
 }
 
@@ -154,6 +155,15 @@ TEST(Replica, ExaminesItsVolumeAgainWhenWhatItWaitsForChanges) {
         until(state);
         EXPECT_EQ(std::string(rule) + " -> examining", moved(turn_replica(state)));
     }
+}
+
+TEST(Replica, ThatIsParkedNamesTheNextCauseOnceTheFirstIsGone) {
+    State state = parked();
+    other_process_ends(state);
+    state.facts.disk->identity->lineage = Lineage{"another"};
+    EXPECT_EQ("X09 -> parked", moved(turn_replica(state)));
+    state.replica = turn_replica(state)->next;
+    EXPECT_EQ("none", moved(turn_replica(state)));
 }
 
 TEST(Replica, StaysIdleWhileTheClusterIsRebuiltFromAnother) {

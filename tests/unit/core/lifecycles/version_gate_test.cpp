@@ -304,7 +304,7 @@ TEST(VersionGate, AParkedReplicaGoesOnWhenTheOthersHaveRunWhatMustComeFirst) {
     state.facts.record->replicas[Ordinal{2}].etcd_version = etcd_3_5_old;
     state.facts.probes[Ordinal{2}].status = MemberStatus{};  // away: its last release counts
     EXPECT_EQ("U06 -> parked", moved(turn_replica(state)));
-    state.replica.phase = ReplicaPhase::parked;
+    state.replica = turn_replica(state)->next;
     EXPECT_EQ("none", moved(turn_replica(state)));
     state.facts.record->replicas[Ordinal{2}].etcd_version = etcd_3_5;
     EXPECT_EQ("R26 -> examining", moved(turn_replica(state)));
