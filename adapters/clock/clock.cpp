@@ -6,16 +6,24 @@
 namespace quorate::clock {
 namespace {
 
-Instant read(clockid_t id) {
-    timespec time{};
-    clock_gettime(id, &time);
+Instant instant_of(timespec time) {
     return Instant{static_cast<std::int64_t>(time.tv_sec) * 1'000'000 + time.tv_nsec / 1'000};
 }
 
 }  // namespace
 
-Instant wall() { return read(CLOCK_REALTIME); }
-Instant since_boot() { return read(CLOCK_BOOTTIME); }
+// No library that is linked in calls timespec_get, so a test can shift this clock alone.
+Instant wall() {
+    timespec time{};
+    std::timespec_get(&time, TIME_UTC);
+    return instant_of(time);
+}
+
+Instant since_boot() {
+    timespec time{};
+    clock_gettime(CLOCK_BOOTTIME, &time);
+    return instant_of(time);
+}
 
 EventClock::EventClock(Instant last_event)
     : origin_(std::max(wall(), last_event)), steady_origin_(since_boot()) {}
