@@ -212,6 +212,23 @@ func recreate(r *Round, m *Machine) error {
 	return m.join("")
 }
 
+// replaceGoneMachines says whether there were any. A healthy cluster must take new ones.
+func (r *Round) replaceGoneMachines() (wereGone bool) {
+	for _, m := range r.site.machines {
+		if !m.isGone {
+			continue
+		}
+		r.log("%s is built anew", m.name)
+		m.isGone, wereGone = false, true
+		clear(m.missing)
+		if err := recreate(r, m); err != nil {
+			r.look()
+			r.fail(clusterHeals, "a new machine does not join: %v", err)
+		}
+	}
+	return wereGone
+}
+
 func addMachine(r *Round, _ *Machine) error {
 	added := r.site.machine("d")
 	added.create()

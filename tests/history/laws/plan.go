@@ -127,11 +127,12 @@ func (g *Generator) plan() Plan {
 	for range 1 + g.random.Intn(3) {
 		g.addThing(&p)
 	}
-	// Nothing can be done to a machine that does not run.
-	slices.SortStableFunc(p.things, func(x, y Item) int {
-		rank := map[bool]int{true: 1}
-		return rank[thingNamed(x.name).takesPower] - rank[thingNamed(y.name).takesPower]
-	})
+	// Any thing may end the quorum, and nothing can be done to a machine that does not run.
+	rank := func(item Item) int {
+		thing, one := thingNamed(item.name), map[bool]int{true: 1}
+		return one[thing.takesPower] - one[thing.needsQuorum]
+	}
+	slices.SortStableFunc(p.things, func(x, y Item) int { return rank(x) - rank(y) })
 	p.probes = []Item{{g.oneOf(probesOfOne...), g.oneOf("a", "b", "c")}, {name: g.oneOf(probesOfAll...)}}
 	return p
 }

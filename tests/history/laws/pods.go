@@ -135,6 +135,7 @@ func (n *Namespace) close() {
 	n.watching.Wait()
 }
 
+// keepLogs goes on after a failure, since the round may have deleted any of these objects.
 func (n *Namespace) keepLogs(dir string) {
 	_ = n.do(fmt.Sprintf(`cd '%s'; k get pods,pvc,services,nodes,events --output wide >objects.log
 		k get configmap db-record --output yaml >record.yaml || true

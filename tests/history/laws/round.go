@@ -126,6 +126,10 @@ func playRound(options Options, plan Plan) (outcome Outcome) {
 	}
 	status := r.followSteps()
 	r.checkHealthy(status)
+	if r.replaceGoneMachines() {
+		status = r.followSteps()
+		r.checkHealthy(status)
+	}
 	for _, probe := range plan.probes {
 		r.probesUsed++
 		status = r.probe(probe, status)

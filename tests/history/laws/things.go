@@ -18,6 +18,7 @@ type Thing struct {
 	machinesMax   int  // 0: all
 	hitsAll       bool // it is done to a, b and c
 	takesPower    bool // the machine does not run afterwards
+	needsQuorum   bool
 	takesTime     bool // writes happen within it, so it calls Round.beforeLoss itself
 	destroysData  bool // etcd's
 	destroysFiles bool // Quorate's
@@ -53,6 +54,12 @@ func each(action func(*Round, *Machine) error) func(*Round, []*Machine) error {
 
 func eachRuns(text string) func(*Round, []*Machine) error { return each(script(text)) }
 
+// onData is eachRuns for a script that needs etcd's files, which an earlier thing may have taken.
+func onData(text string) func(*Round, []*Machine) error {
+	return eachRuns(`for try in $(seq 30); do ls $DATA/member/wal/*.wal && break; sleep 1; done >/dev/null 2>&1
+		` + text)
+}
+
 // firewall returns a thing that adds rules of iptables.
 func firewall(name, what, source, words string, rules ...string) *Thing {
 	var add, remove string
@@ -72,7 +79,7 @@ func unitSetting(name, what, source, words, line string) *Thing {
 }
 
 const (
-	// fill writes a file until no block of its disk is left.
+	// fill writes a file until no block of its disk is left. Both writers fail at that point.
 	fill = `fill() { fallocate --length 4G "$1" || cat /dev/zero >>"$1" || true
 		test $(df --output=avail "$1" | tail -1) -lt 1024; }; `
 	noRoom = `\bfull\b|no space|\bfree\b|\broom\b`
@@ -105,34 +112,34 @@ func ofDisks() []*Thing {
 			only: "adopted", apply: eachRuns(fill + "fill $DATA/../filler"),
 			undo: script("rm -f /var/lib/etcd/filler"), words: noRoom},
 		{name: "leftovers", what: "files of failed snapshots fill the data directory", source: "etcd-io/etcd#8964",
-			apply: eachRuns(fill + "fill $DATA/member/snap/0.snap.broken; chown $OWNER $DATA/member/snap/0.snap.broken"),
+			apply: onData(fill + "fill $DATA/member/snap/0.snap.broken; chown $OWNER $DATA/member/snap/0.snap.broken"),
 			undo:  script("find /var/lib -name 0.snap.broken -delete"), words: noRoom},
 		{name: "late-mount", what: "the machine boots without its data disk", source: "etcd-io/etcd#12227",
 			apply: each(bootWithoutDisk), undo: mountDisk, words: `mount`},
 		{name: "new-disk", what: "the machine boots with empty disks", source: "cozystack/etcd-operator#98",
 			apply: each(replaceDisks), machinesMax: 2, destroysData: true, destroysFiles: true},
 		{name: "delete-data", what: "the data directory is emptied while etcd is stopped", source: "etcd-io/etcd#3504",
-			apply: eachRuns("stop; rm -r $DATA/member; start"), destroysData: true},
+			apply: onData("stop; rm -r $DATA/member; start"), destroysData: true},
 		{name: "delete-db", what: "the database file is deleted under the running etcd", source: "etcd-io/etcd#13521",
-			apply: eachRuns("rm $DATA/member/snap/db"), destroysData: true},
+			apply: onData("rm $DATA/member/snap/db"), destroysData: true},
 		{name: "delete-wal", what: "the log files are deleted under the running etcd", source: "etcd-io/etcd#12841",
-			apply: eachRuns("rm $DATA/member/wal/*.wal"), destroysData: true},
+			apply: onData("rm $DATA/member/wal/*.wal"), destroysData: true},
 		{name: "damage-wal", what: "the log has a bad block at the next start", source: "k3s-io/k3s#9701",
-			apply: eachRuns(`stop; wal=$(ls $DATA/member/wal/*.wal | tail -1); test -f "$wal"
+			apply: onData(`stop; wal=$(ls $DATA/member/wal/*.wal | tail -1); test -f "$wal"
 				yes | dd of=$wal bs=512 seek=2 count=1 conv=notrunc; start`), destroysData: true},
 		{name: "damage-db", what: "the database is cut short at the next start", source: "etcd-io/etcd#15834",
-			apply:        eachRuns("stop; test -f $DATA/member/snap/db; truncate --size 10000 $DATA/member/snap/db; start"),
+			apply:        onData("stop; test -f $DATA/member/snap/db; truncate --size 10000 $DATA/member/snap/db; start"),
 			destroysData: true},
 		{name: "chown-data", what: "a playbook gives the data to root", source: "kubernetes-sigs/kubespray#980",
-			apply: eachRuns("chown -R root: $DATA/member"), undo: script("chown -R $OWNER: $OWN $(dirname $DATA)"),
+			apply: onData("chown -R root: $DATA/member"), undo: script("chown -R $OWNER: $OWN $(dirname $DATA)"),
 			words: `permission|chown|owne[rd]|belongs to root`},
 		{name: "move-data", what: "the data moves to another disk, behind a link", source: "siderolabs/talos#6910",
-			apply: eachRuns(`stop; test -d $DATA/member; install -d -o $OWNER /srv/fast
+			apply: onData(`stop; test -d $DATA/member; install -d -o $OWNER /srv/fast
 				cp -a --sparse=always $DATA /srv/fast/etcd; rm -r $DATA; ln -s /srv/fast/etcd $DATA; start`)},
 		{name: "unmount-store", what: "the shared disk of the backup is not mounted", source: "rancher/rke2#4942",
 			apply: each(unmountStore), undo: mountStore, words: `mount|finds no backup|backup.*permission denied`, harmsBackup: true},
 		{name: "local-store", what: "the backup goes to a directory that each machine has", source: "rancher/rancher#5837",
-			apply: each(useLocalStore), undo: script("quorate backup enable file://$STORE"),
+			apply: each(useLocalStore), needsQuorum: true, undo: script("quorate backup enable file://$STORE"),
 			words: `shared|same disk|/var/backups`, machinesMax: 1, harmsBackup: true},
 		{name: "read-only-store", what: "the store refuses writes", source: "rancher-archives/rke#2209",
 			apply: eachRuns("chmod -R a-w $STORE"), undo: script("chmod -R u+w $STORE"),
@@ -219,7 +226,7 @@ func ofEtcdctl() []*Thing {
 		return &Thing{name: name, what: what, source: source, machinesMax: 1, alsoInPods: true,
 			apply: eachRuns(patiently + "patiently etcdctl member add stray --peer-urls https://10.77.0.99:2380 " + flags)}
 	}
-	return []*Thing{
+	all := []*Thing{
 		add("add-learner", "a learner is added and never starts", "hcloud-k8s/terraform-hcloud-kubernetes#330", "--learner"),
 		add("add-voter", "a voter is added and never starts", "k3s-io/k3s#11231", ""),
 		{name: "remove-member", what: "the member is removed with etcdctl", source: "k3s-io/k3s#13498", machinesMax: 1,
@@ -231,7 +238,7 @@ func ofEtcdctl() []*Thing {
 				patiently etcdctl member update $id --peer-urls https://$ADDRESS:2380`),
 			undo: script("etcdctl member update $(member_id) --peer-urls $(cat /root/peer-url)"), words: `peer.URL`},
 		{name: "enable-auth", what: "authentication is turned on with etcdctl", source: "coreos/etcd-operator#1051",
-			apply: eachRuns(`etcdctl user add root:secret; etcdctl user add shop --no-password || true
+			apply: eachRuns(`etcdctl user add root:secret; etcdctl user get shop || etcdctl user add shop --no-password
 				for user in root shop; do etcdctl user grant-role $user root; done; etcdctl auth enable`),
 			undo: script("etcdctl auth disable"), words: `authentication`, machinesMax: 1, alsoInPods: true},
 		{name: "compact", what: "all history is compacted", source: "kubernetes/kubernetes#118501", machinesMax: 1,
@@ -245,6 +252,10 @@ func ofEtcdctl() []*Thing {
 				yes | head -c 1000000 | etcdctl put /filler/$i 2>/root/error || break; done; grep 'space exceeded' /root/error`),
 			undo: script("etcdctl del --prefix /filler/"), words: `delete keys`, machinesMax: 1},
 	}
+	for _, thing := range all {
+		thing.needsQuorum = true
+	}
+	return all
 }
 
 func ofPackages() []*Thing {
@@ -275,7 +286,7 @@ func ofCopies() []*Thing {
 			source: "velero-io/velero#4509", apply: restoreFiles, destroysData: true, takesTime: true},
 		{name: "etcdutl-restore", what: "the member is restored from a snapshot with etcdutl", source: "etcd-io/website#671",
 			apply: eachRuns(`etcdctl snapshot save /root/saved.db; stop; rm -r $DATA
-				etcdutl snapshot restore /root/saved.db --data-dir $DATA; chown -R $OWNER: $DATA; start`),
+				etcdutl snapshot restore /root/saved.db --data-dir $DATA; chown -R $OWNER: $DATA; start`), needsQuorum: true,
 			destroysData: true, machinesMax: 1},
 		{name: "clone-machine", what: "a copy of the machine boots beside it", source: "velero-io/velero#6328",
 			apply: each(cloneMachine), undo: endClone, words: `\bcopy of\b`, machinesMax: 1},
@@ -308,9 +319,9 @@ func ofAutoscalers() []*Thing {
 		{name: "terminate", what: "the machine is deleted without leaving the cluster", source: "k3s-io/k3s#3513",
 			apply: each(terminate), machinesMax: 2, takesPower: true, destroysData: true, destroysFiles: true},
 		{name: "recreate", what: "the machine is built anew under its name and address, and joins", source: "coreos/bugs#250",
-			apply: each(recreate), machinesMax: 1, destroysData: true, destroysFiles: true},
+			apply: each(recreate), needsQuorum: true, machinesMax: 1, destroysData: true, destroysFiles: true},
 		{name: "add-machine", what: "a fourth machine joins", source: "kubernetes-sigs/kubespray#11592",
-			apply: each(addMachine), machinesMax: 1},
+			apply: each(addMachine), needsQuorum: true, machinesMax: 1},
 		{name: "kill-etcd", what: "the kernel kills etcd for its memory", source: "gardener/etcd-backup-restore#115",
 			apply: eachRuns("pkill -KILL --exact etcd")},
 	}
