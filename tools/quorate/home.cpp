@@ -82,10 +82,13 @@ tl::unexpected<Failure> is_down(std::string what, std::string where) {
 }
 
 tl::unexpected<Failure> not_rejoined(const machine::Layout& layout) {
-    return unavailable(std::string("is empty: this server has not joined again yet; see systemctl "
-                                   "status quorate. ") +
-                           servers::all_disks_lost_step,
-                       layout.root());
+    const auto adopted = adopted_units().value_or(std::vector<std::string>());
+    return unavailable(
+        "is empty: this server has not joined again yet; if its disk is not mounted, mount it. See "
+        "systemctl status " +
+            (adopted.empty() ? std::string("quorate. ") + servers::all_disks_lost_step
+                             : adopted.front()),
+        layout.root());
 }
 
 }  // namespace
@@ -93,6 +96,15 @@ tl::unexpected<Failure> not_rejoined(const machine::Layout& layout) {
 std::filesystem::path installed_dir() {
     std::error_code none;
     return std::filesystem::read_symlink(installed_dir_link, none);
+}
+
+Result<std::vector<std::string>> adopted_units() {
+    std::vector<std::string> units;
+    const std::vector<std::string> names = QUORATE_TRY(names_in(unit_directory));
+    for (const std::filesystem::path name : names)
+        if (name.extension() == ".d" && present(unit_directory / name / drop_in_name))
+            units.push_back(name.stem());
+    return units;
 }
 
 std::string default_dir() {

@@ -24,6 +24,12 @@ inline constexpr const char* installed_dir_link = "/etc/quorate/data";
 // Where that link points. Empty: no server is installed.
 std::filesystem::path installed_dir();
 
+inline constexpr const char* unit_directory = "/etc/systemd/system";
+// That an adoption adds to the unit of etcd. Drop-ins apply in the order of their names.
+inline constexpr const char* drop_in_name = "zz-quorate.conf";
+// The units that have this drop-in.
+Result<std::vector<std::string>> adopted_units();
+
 // In a pod, the directory of its agent. Otherwise working_dir, unless a server is installed and
 // that is missing, or is for root the stopped cluster of another user. It stays the same when the
 // command becomes another user.

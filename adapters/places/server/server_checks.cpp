@@ -4,6 +4,7 @@
 
 #include "adapters/config/owners_etcd.hpp"
 #include "adapters/places/machine/generations.hpp"
+#include "adapters/places/server/owners_options_check.hpp"
 #include "adapters/servers/calls.hpp"
 #include "adapters/servers/local_files.hpp"
 #include "adapters/servers/network.hpp"
@@ -22,10 +23,14 @@ std::string own_unit() {
     return groups.substr(name, groups.find_first_of("/\n", name) - name);
 }
 
+// Those that outlast a boot, the one that prevails first.
+std::vector<std::filesystem::path> unit_folders() {
+    return {"/etc/systemd/system", "/usr/lib/systemd/system", "/lib/systemd/system"};
+}
+
 // By the links that `systemctl enable` makes (systemd.unit(5)).
 bool is_wanted_at_boot(const std::string& unit) {
-    for (const std::filesystem::path folder :
-         {"/etc/systemd/system", "/usr/lib/systemd/system", "/lib/systemd/system"})
+    for (const std::filesystem::path& folder : unit_folders())
         for (const std::string& name : names_in(folder).value_or(std::vector<std::string>())) {
             std::error_code error;
             if ((name.ends_with(".wants") || name.ends_with(".requires")) &&
@@ -50,29 +55,36 @@ CheckOutcome check_unit(const std::string& unit) {
          agent::program_action({"sudo", "systemctl", "add-wants", "multi-user.target", unit})});
 }
 
-// The name of the unit that starts this server.
-Result<std::string> read_start_files(const machine::Layout& layout) {
+// nullopt: this server has not adopted an etcd.
+Result<std::optional<agent::OwnersEtcd>> read_start_files(const machine::Layout& layout) {
     QUORATE_TRY(read_local_server(layout));
     QUORATE_TRY(kept_setup(layout));
-    const auto adopted = QUORATE_TRY(agent::read_owners_etcd(layout));
-    if (!adopted) return "quorate.service";
-    QUORATE_TRY(adopted->check_options());
-    return adopted->start().unit;
+    return agent::read_owners_etcd(layout);
 }
 
-}  // namespace
-
-CheckOutcome check_server_settings(const machine::Layout& layout) {
-    const auto unit = read_start_files(layout);
-    if (!unit)
-        return check_fails("a start would fail: " + text_of(unit.error()),
+CheckOutcome check_server_settings(const machine::Layout& layout, OwnersOptionsCheck& options) {
+    const auto adopted = read_start_files(layout);
+    if (!adopted)
+        return check_fails("a start would fail: " + text_of(adopted.error()),
                            {"correct that file, or put it back"});
     if (const auto acceptor = read_acceptor(layout); !acceptor || !*acceptor)
         return check_fails(layout.acceptor().string() +
                                " is missing or damaged, so after a start this server would not "
                                "count for the majority of the servers",
                            {"restart Quorate on this server while the others serve"});
-    return check_unit(*unit);
+    if (!*adopted) return check_unit("quorate.service");
+    if (auto next = options.run(**adopted); !has_passed(next)) return next;
+    return check_unit((*adopted)->start().unit);
+}
+
+}  // namespace
+
+PlaceCheck settings_check(const machine::Layout& layout) {
+    // Without systemd, the files of a unit with that name say nothing about this etcd.
+    const auto options = std::make_shared<OwnersOptionsCheck>(
+        own_unit().empty() ? std::vector<std::filesystem::path>() : unit_folders(),
+        layout.cluster() / "tried-options.yaml");
+    return {Check::settings, [=] { return check_server_settings(layout, *options); }};
 }
 
 CheckOutcome check_doors(const machine::Layout& layout) {

@@ -7,7 +7,7 @@
 namespace quorate::servers {
 
 // The files that the server reads when it starts, and whether systemd starts it after a boot.
-CheckOutcome check_server_settings(const machine::Layout& layout);
+PlaceCheck settings_check(const machine::Layout& layout);
 
 // Whether each server that keeps the record answers, and takes a new connection.
 CheckOutcome check_doors(const machine::Layout& layout);

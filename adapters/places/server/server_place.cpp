@@ -187,8 +187,7 @@ std::unique_ptr<StoreWatch> ServerPlace::watch(Loop& loop) const {
 }
 
 std::vector<PlaceCheck> ServerPlace::checks() const {
-    return {{Check::settings, std::bind_front(check_server_settings, layout_)},
-            {Check::record, std::bind_front(check_doors, layout_)}};
+    return {settings_check(layout_), {Check::record, std::bind_front(check_doors, layout_)}};
 }
 
 // A machine that shuts down cannot wait for the other servers.

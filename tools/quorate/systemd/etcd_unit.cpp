@@ -16,15 +16,14 @@
 
 #include "adapters/base/files.hpp"
 #include "adapters/base/spawn.hpp"
+#include "adapters/config/systemd_syntax.hpp"
+#include "tools/quorate/home.hpp"
 
 namespace quorate::cli {
 namespace {
 
 namespace fs = std::filesystem;
 
-constexpr const char* unit_directory = "/etc/systemd/system";
-// Drop-ins apply in the order of their names.
-constexpr const char* drop_in_name = "zz-quorate.conf";
 constexpr const char* kubeadm_manifest = "/etc/kubernetes/manifests/etcd.yaml";
 constexpr const char* k3s_data = "/var/lib/rancher/k3s/server/db/etcd";
 
@@ -87,15 +86,6 @@ tl::unexpected<Failure> managed_by(const std::string& manager, const std::string
         where);
 }
 
-Result<std::vector<std::string>> adopted_units() {
-    std::vector<std::string> units;
-    const std::vector<std::string> names = QUORATE_TRY(names_in(unit_directory));
-    for (const fs::path name : names)
-        if (name.extension() == ".d" && present(unit_directory / name / drop_in_name))
-            units.push_back(name.stem());
-    return units;
-}
-
 Result<std::string> unit_of_the_only_etcd() {
     if (present(kubeadm_manifest))
         return refused(
@@ -153,34 +143,13 @@ std::size_t program_at(const std::string& line) {
     return has_shell ? static_cast<std::size_t>(before.length()) : 0;
 }
 
-std::string trimmed(const std::string& text) {
-    const std::size_t begin = text.find_first_not_of(" \t\r");
-    if (begin == std::string::npos) return {};
-    return text.substr(begin, text.find_last_not_of(" \t\r") + 1 - begin);
-}
-
 }  // namespace
 
-// systemd.syntax(7): a backslash continues a line, and comments in between are skipped.
 std::string last_exec_start(const std::vector<std::string>& files) {
     std::string last;
-    for (const std::string& file : files) {
-        std::istringstream lines(file);
-        std::string whole;
-        for (std::string line; std::getline(lines, line);) {
-            line = trimmed(line);
-            if (line.starts_with('#') || line.starts_with(';')) continue;
-            whole += line;
-            if (whole.ends_with('\\')) {
-                whole.back() = ' ';
-                continue;
-            }
-            const std::size_t equals = whole.find('=');
-            if (trimmed(whole.substr(0, equals)) == "ExecStart")
-                last = trimmed(whole.substr(equals + 1));
-            whole.clear();
-        }
-    }
+    for (const std::string& file : files)
+        for (const auto& [name, value] : agent::assignments_in(file))
+            if (name == "ExecStart") last = value;
     return last;
 }
 
@@ -328,6 +297,10 @@ Result<void> EtcdUnit::start_quorate_with(const std::vector<std::string>& words)
     text += "-- " + own.substr(program_at(own)) + drop_in_settings;
     const std::string dir = *(std::ranges::find(words, "--dir") + 1);
     text += "ReadWritePaths=-" + std::string(service_config_dir) + " -" + dir + "\n";
+    const SystemUser owner = QUORATE_TRY(user());
+    text += "# A new disk belongs to root.\nExecStartPre=-+/usr/bin/install --directory --owner=" +
+            std::to_string(owner.user) + " --group=" + std::to_string(owner.group) +
+            " --mode=700 " + dir + "\n[Unit]\nRequiresMountsFor=" + dir + "\n";
     return write_unit_file(drop_in(), text);
 }
 

@@ -1,0 +1,139 @@
+#include "adapters/places/server/owners_options_check.hpp"
+
+#include <algorithm>
+#include <sstream>
+
+#include "adapters/base/files.hpp"
+#include "adapters/base/spawn.hpp"
+#include "adapters/config/systemd_syntax.hpp"
+#include "adapters/process/classify.hpp"
+
+namespace quorate::servers {
+namespace {
+
+using Paths = std::vector<std::filesystem::path>;
+
+struct EnvironmentFile {
+    std::filesystem::path path;
+    bool is_optional = false;
+};
+
+// systemd.unit(5): the unit's file, and then its drop-ins in the order of their names.
+std::vector<std::string> texts_of_unit(const Paths& folders, const std::string& unit) {
+    std::map<std::string, std::filesystem::path> files;
+    for (const std::filesystem::path& folder : folders) {
+        if (present(folder / unit)) files.emplace("", folder / unit);
+        const std::filesystem::path drop_ins = folder / (unit + ".d");
+        for (const std::string& name : names_in(drop_ins).value_or(std::vector<std::string>()))
+            if (name.ends_with(".conf")) files.emplace(name, drop_ins / name);
+    }
+    std::vector<std::string> texts;
+    for (const auto& [name, file] : files)
+        texts.push_back(read_file(file).value_or(std::nullopt).value_or(""));
+    return texts;
+}
+
+// Without those that have a wildcard, or a specifier other than the unit's name.
+std::vector<EnvironmentFile> environment_files_of(const Paths& folders, const std::string& unit) {
+    std::vector<EnvironmentFile> files;
+    for (const std::string& text : texts_of_unit(folders, unit))
+        for (auto [name, value] : agent::assignments_in(text)) {
+            if (name != "EnvironmentFile") continue;
+            for (const char* specifier : {"%p", "%N"})
+                if (const std::size_t at = value.find(specifier); at != value.npos)
+                    value.replace(at, 2, unit.substr(0, unit.rfind('.')));
+            if (value.empty())
+                files.clear();
+            else if (const bool is_optional = value.starts_with('-');
+                     value.find_first_of("%*?[") == value.npos)
+                files.push_back({value.substr(is_optional ? 1 : 0), is_optional});
+        }
+    return files;
+}
+
+void set_variables(std::vector<std::string>& environment, const std::string& text) {
+    for (const auto& [name, value] : agent::variables_in(text)) {
+        const std::string prefix = name + "=";
+        std::erase_if(environment, [&](const std::string& one) { return one.starts_with(prefix); });
+        environment.push_back(prefix + value);
+    }
+}
+
+// etcd checks its options, and then ends at a data directory that cannot exist. Empty: it has
+// nothing against them.
+Result<std::string> complaint_of(const agent::OwnersEtcd& etcd,
+                                 const std::filesystem::path& config_copy) {
+    auto launch = QUORATE_TRY(
+        etcd.launch({{"data-dir", "/dev/null/none"}, {"log-outputs", "stderr"}}, config_copy));
+    if (!launch.config_text.empty()) QUORATE_TRY(replace_file(config_copy, launch.config_text));
+    const std::string& program = etcd.start().command.front();
+    launch.arguments.insert(launch.arguments.begin(), program);
+    const auto output = output_of(
+        {.command = launch.arguments, .variables = launch.environment, .inherits_variables = false},
+        seconds(20));
+    if (!output || output->empty()) return unavailable("could not try its new options", program);
+    std::istringstream lines(*output);
+    for (std::string line; std::getline(lines, line);)
+        if (const ChildExit exit = process::classify({.status = 1}, {line});
+            exit.exit_class == ExitClass::bad_arguments || line.starts_with("panic: "))
+            return exit.last_line;
+    return std::string();
+}
+
+CheckOutcome try_options(const agent::OwnersEtcd& running, agent::OwnersStart start,
+                         const Paths& files, const std::filesystem::path& config_copy) {
+    std::string names;
+    for (const std::filesystem::path& file : files)
+        names += (names.empty() ? "" : " or ") + file.string();
+    const auto fails = [&](const std::string& why) {
+        return check_fails("the options of etcd were changed, and " + why, {"correct " + names});
+    };
+    const auto next = agent::OwnersEtcd::of(std::move(start));
+    if (const auto usable = next ? next->check_options() : tl::unexpected(next.error()); !usable)
+        return fails("a start would fail: " + text_of(usable.error()));
+    if (next->options() == running.options()) return check_passes();
+    std::error_code error;
+    if (!std::filesystem::equivalent(next->data_directory(), running.data_directory(), error))
+        return fails("a start would look for the data in " + next->data_directory().string() +
+                     ", not in " + running.data_directory().string());
+    for (const std::filesystem::path& file : next->certificate_files())
+        if (!present(file)) return fails("a start would not find " + file.string());
+    const auto complaint = complaint_of(*next, config_copy);
+    if (!complaint) return check_is_unknown(complaint.error());
+    return complaint->empty() ? check_passes() : fails("etcd rejects them: " + *complaint);
+}
+
+}  // namespace
+
+CheckOutcome OwnersOptionsCheck::run(const agent::OwnersEtcd& running) {
+    if (!first_) first_ = running;
+    agent::OwnersStart next = running.start();
+    const std::vector<EnvironmentFile> files = environment_files_of(unit_folders_, next.unit);
+    Paths paths;
+    for (const EnvironmentFile& file : files)
+        paths.push_back(file.path);
+    if (!running.config_file().empty()) paths.push_back(running.config_file());
+    const std::vector<FileStamp> stamps = stamps_of(paths);
+    if (stamps == passed_stamps_) return check_passes();
+
+    for (std::size_t i = 0; i < files.size(); ++i) {
+        const auto& [path, is_optional] = files[i];
+        const bool has_changed = first_stamps_.emplace(path, stamps[i]).first->second != stamps[i];
+        const auto text = read_file(path);
+        if (!text && has_changed)
+            return check_is_unknown(
+                path.string() + " was changed, and Quorate may not read it",
+                {"let the user of " + next.unit +
+                 " read it, or restart that unit while the other members serve"});
+        if (text && !*text && !is_optional)
+            return check_fails(
+                path.string() + " is missing, so systemd would not start " + next.unit,
+                {"put it back"});
+        if (text && *text) set_variables(next.environment, **text);
+    }
+    CheckOutcome outcome = try_options(*first_, std::move(next), paths, config_copy_);
+    if (has_passed(outcome)) passed_stamps_ = stamps;
+    return outcome;
+}
+
+}  // namespace quorate::servers
