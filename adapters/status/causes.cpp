@@ -63,6 +63,9 @@ std::string mebibytes(std::uint64_t bytes) { return std::to_string(bytes >> 20);
 std::string step_after(const AgentConfig& config, ExitClass exit) {
     if (exit == ExitClass::killed) return "if it happens again, find the process that kills etcd";
     if (exit == ExitClass::address_in_use) return "stop the program that uses this port";
+    if (exit == ExitClass::peers_unreachable)
+        return "if it happens again, check the network, names and certificates between this "
+               "replica and the peer ports of the other members";
     if (exit == ExitClass::disk_full)
         return "free up space on the volume that holds " + config.paths.volume.string() +
                ", or expand the volume";

@@ -8,6 +8,9 @@
 namespace quorate::agent {
 namespace {
 
+// A check that fails is repeated every few seconds, for as long as its target answers.
+constexpr Span age_of_a_cause_max = seconds(20);
+
 bool votes_and_serves(const MemberReport& member) {
     return member.role == Role::voter && serves_quorate(member);
 }
@@ -150,13 +153,34 @@ void add_risk(ClusterStatus& status, Finding risk) {
     problems.insert(std::ranges::find_if(problems, is_graver), std::move(risk));
 }
 
+// The core sees only that a member does not serve. These results say why: its etcd, or the one that
+// it needs, answers clients and not its peers.
+void name_closed_peer_ports(ClusterStatus& status, const std::vector<CheckResult>& results) {
+    const auto report_of = [&](std::optional<Ordinal> replica) {
+        const auto found = std::ranges::find(status.members, replica, &MemberReport::ordinal);
+        return found == status.members.end() ? MemberReport() : *found;
+    };
+    for (const CheckResult& result : results) {
+        if (result.check != Check::peer_port || result.truth != Truth::fails) continue;
+        const MemberReport own = report_of(result.replica), other = report_of(result.target);
+        if (other.raft_index == LogIndex{} || (votes_and_serves(own) && votes_and_serves(other)) ||
+            result.age > age_of_a_cause_max)
+            continue;
+        // A person begins with the last problem, and no other step helps before this one.
+        status.problems.push_back({Topic::replica, result.replica, result.since, result.what,
+                                   "keeps trying", result.next_step});
+    }
+}
+
 }  // namespace
 
-void add_claims(ClusterStatus& status) {
+void add_claims(ClusterStatus& status, const std::vector<CheckResult>& outside) {
     ClaimFacts facts{.replicas = desired_of(status).ordinals(),
                      .in_pods = !status.prompt.statefulset.empty(),
+                     .sees_outside = !outside.empty(),
                      .has_backup = !is_off(status.backup),
-                     .backup_writer = status.backup_replica};
+                     .backup_writer = status.backup_replica,
+                     .results = outside};
     for (const MemberReport& member : status.members)
         if (votes_and_serves(member)) facts.serving.push_back(member.ordinal);
     for (const auto& [replica, evidence] : status.evidence) {
@@ -176,6 +200,7 @@ void add_claims(ClusterStatus& status) {
     status.restorable_age = restorable_age(status);
     for (Finding& risk : risks_in(status.claims))
         add_risk(status, std::move(risk));
+    name_closed_peer_ports(status, facts.results);
 }
 
 const ClaimVerdict* verdict_on(HealthClaim claim, const ClusterStatus& status) {

@@ -10,7 +10,8 @@ namespace quorate::agent {
 
 // Sets `status.claims` and `status.restorable_age`, and adds the causes of claims that fail to
 // `status.problems`. Call it once, when the status has its prompt and its nodes.
-void add_claims(ClusterStatus& status);
+// `outside`: the results of CheckScope::outside, if the caller can gather them.
+void add_claims(ClusterStatus& status, const std::vector<CheckResult>& outside = {});
 
 // nullptr: the claims were not judged.
 const ClaimVerdict* verdict_on(HealthClaim claim, const ClusterStatus& status);

@@ -24,24 +24,29 @@ constexpr auto rows_of_checks = [] {
     using enum HealthClaim;
     using enum CheckScope;
     return std::to_array<CheckRow>({
-    //   check         claim         needed of     pods   period              shows
-        {voters,       one_may_fail, cluster,      false, check_period,       "a quorum remains without any one voter"},
-        {nodes,        one_may_fail, cluster,      true,  check_period,       "a quorum remains without any one node"},
-        {peer_port,    one_may_fail, each_pair,    false, check_period,       "it reaches the peer ports of the other members"},
-        {client_port,  one_may_fail, each_pair,    false, check_period,       "it reaches the client ports of the other members"},
-        {own_disk,     starts_again, each_replica, false, check_period,       "the disk of Quorate's own files takes writes"},
-        {data_disk,    starts_again, each_replica, false, check_period,       "the disk of etcd has room"},
-        {data_files,   starts_again, each_replica, false, check_period,       "a start would find the data that etcd has open"},
-        {programs,     starts_again, each_replica, false, check_period,       "the programs on its disk can run this data"},
-        {settings,     starts_again, each_replica, false, check_period,       "its settings can be read"},
-        {addresses,    starts_again, each_replica, false, check_period,       "its machine has the addresses that etcd listens on"},
-        {certificates, starts_again, each_replica, false, check_period,       "its certificates work as they are on its disk"},
-        {volume_claim, starts_again, each_replica, true,  check_period,       "its PersistentVolumeClaim stays"},
-        {members,      heals,        each_replica, false, check_period,       "each member of etcd is known as a replica's"},
-        {agent_port,   heals,        each_pair,    false, check_period,       "it reaches the other agents"},
-        {record,       heals,        each_replica, false, check_period,       "it reaches the cluster record"},
-        {backup_runs,  restorable,   cluster,      false, check_period,       "the backup runs"},
-        {backup_read,  restorable,   each_reader,  false, store_check_period, "it can read and verify the backup"},
+    //   check           claim         needed of     pods   period              shows
+        {voters,         one_may_fail, cluster,      false, check_period,       "a quorum remains without any one voter"},
+        {nodes,          one_may_fail, cluster,      true,  check_period,       "a quorum remains without any one node"},
+        {peer_port,      one_may_fail, each_pair,    false, check_period,       "it reaches the peer ports of the other members"},
+        {client_port,    one_may_fail, each_pair,    false, check_period,       "it reaches the client ports of the other members"},
+        {zones,          one_may_fail, outside,      true,  check_period,       "a quorum remains without any one zone"},
+        {client_service, one_may_fail, outside,      true,  check_period,       "the Service for clients leads to the pods"},
+        {own_disk,       starts_again, each_replica, false, check_period,       "the disk of Quorate's own files takes writes"},
+        {data_disk,      starts_again, each_replica, false, check_period,       "the disk of etcd has room"},
+        {data_files,     starts_again, each_replica, false, check_period,       "a start would find the data that etcd has open"},
+        {programs,       starts_again, each_replica, false, check_period,       "the programs on its disk can run this data"},
+        {settings,       starts_again, each_replica, false, check_period,       "its settings can be read"},
+        {addresses,      starts_again, each_replica, false, check_period,       "its machine has the addresses that etcd listens on"},
+        {certificates,   starts_again, each_replica, false, check_period,       "its certificates work as they are on its disk"},
+        {volume_claim,   starts_again, each_replica, true,  check_period,       "its PersistentVolumeClaim stays"},
+        {pod_objects,    starts_again, outside,      true,  check_period,       "the objects that a new pod needs exist"},
+        {admission,      starts_again, outside,      true,  check_period,       "Kubernetes admits a new pod"},
+        {cordons,        starts_again, outside,      true,  check_period,       "a new pod finds a node of its own"},
+        {members,        heals,        each_replica, false, check_period,       "each member of etcd is known as a replica's"},
+        {agent_port,     heals,        each_pair,    false, check_period,       "it reaches the other agents"},
+        {record,         heals,        each_replica, false, check_period,       "it reaches the cluster record"},
+        {backup_runs,    restorable,   cluster,      false, check_period,       "the backup runs"},
+        {backup_read,    restorable,   each_reader,  false, store_check_period, "it can read and verify the backup"},
     });
 }();
 // clang-format on
@@ -61,7 +66,9 @@ std::vector<CheckResult> needed_by(const CheckRow& row, const ClaimFacts& facts)
             needed.push_back({row.check, Truth::unknown, replica, target});
     };
     if (row.only_in_pods && !facts.in_pods) return needed;
-    if (row.scope == CheckScope::cluster || facts.replicas.empty()) {
+    if (row.scope == CheckScope::outside) {
+        if (facts.sees_outside) need({}, {});
+    } else if (row.scope == CheckScope::cluster || facts.replicas.empty()) {
         need({}, {});
     } else if (row.scope == CheckScope::each_pair) {
         for (const Ordinal replica : facts.serving)

@@ -45,6 +45,11 @@ enum class Check : std::uint8_t {
     record,
     backup_runs,
     backup_read,
+    zones,
+    client_service,
+    pod_objects,
+    admission,
+    cordons,
 };
 
 // Whose results a check needs.
@@ -53,6 +58,7 @@ enum class CheckScope : std::uint8_t {
     each_replica,  // of each desired replica
     each_pair,     // of each voter that serves, about each other one
     each_reader,   // of each replica that does not write the backup; of the writer if it is alone
+    outside,       // one, of a command that has a person's rights in Kubernetes; no agent has them
 };
 
 struct CheckRow {
@@ -85,7 +91,8 @@ struct ClaimFacts {
     std::vector<Ordinal> replicas = {};  // the desired ones
     std::vector<Ordinal> serving = {};   // voters
     bool in_pods = false;
-    bool has_backup = true;  // false only if the cluster is known to have none
+    bool sees_outside = false;  // the checks of CheckScope::outside are needed
+    bool has_backup = true;     // false only if the cluster is known to have none
     std::optional<Ordinal> backup_writer = {};
     std::vector<CheckResult> results = {};
     // Judges only what this replica must contribute, as its agent does for Events and metrics.

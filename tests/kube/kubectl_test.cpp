@@ -119,7 +119,11 @@ TEST_F(Kubectl, StatusExplainAndMembersDescribeALiveCluster) {
 
     // A pod that runs keeps the files of a ConfigMap that is deleted.
     cluster().must_kubectl({"delete", "configmap", "q-config"});
-    await_output({"status"}, "configmap/q-config is missing, and a new pod needs it", table);
+    await_output({"status"}, "the ConfigMap q-config is missing, and a new pod needs it", table);
+    cluster().must_kubectl({"delete", "service", "q"});
+    await_output({"status"}, "the Service q is missing, and clients need it", table);
+    cluster().must_kubectl({"create", "quota", "limits", "--hard", "limits.cpu=20"});
+    await_output({"status"}, "Kubernetes would refuse a new pod", table);
 }
 
 TEST_F(Kubectl, AMissingRightToExecIsNamed) {

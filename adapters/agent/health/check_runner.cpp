@@ -92,7 +92,7 @@ void CheckRunner::await_renewal() {
 }
 
 void CheckRunner::start(Entry& entry, Instant now) {
-    if (entry.running_since || !entry.is_wanted || !may_run_) return;
+    if (entry.running_since || !entry.is_wanted || !(may_run_ || entry.check.runs_always)) return;
     entry.running_since = now;
     // The former thread has released the mutex for the last time, so its end is not far.
     entry.thread = std::jthread([this, &entry, check = entry.check](const std::stop_token& stop) {

@@ -23,6 +23,7 @@ struct RunnableCheck {
     // What is checked, such as a process or a member. A result counts only for an equal subject.
     std::string subject;
     std::function<CheckOutcome(std::stop_token)> run;  // never twice at once
+    bool runs_always = false;                          // also while the other checks may not run
 };
 
 class CheckRunner {

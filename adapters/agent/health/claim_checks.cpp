@@ -104,9 +104,9 @@ void ClaimChecks::follow(const Situation& now) {
     }
     if (facts.record && now.etcd != 0) {
         add_own_checks(checks, now);
-        add_link_checks(checks, now);
         add_backup_check(checks, now);
     }
+    if (facts.record) add_link_checks(checks, now);
     runner_.follow(std::move(checks), serves);
 }
 
@@ -135,15 +135,16 @@ void ClaimChecks::add_own_checks(std::vector<RunnableCheck>& checks, const Situa
 }
 
 void ClaimChecks::add_link_checks(std::vector<RunnableCheck>& checks, const Situation& now) {
-    const ClusterId cluster = answer_of(now, config_.self).cluster_id;
+    const MemberStatus own = answer_of(now, config_.self);
     for (const auto& [replica, entry] : now.state.facts.record->replicas) {
         const Ordinal target = replica;
         if (target == config_.self || entry.member_id == MemberId{} ||
             target.value >= config_.network.members.size())
             continue;
         // What was found while a member was away says nothing about it once it is back.
-        const std::string subject =
-            hex(entry.member_id) + (answer_of(now, target).answers ? " answers" : "");
+        const MemberStatus theirs = answer_of(now, target);
+        const std::string subject = hex(entry.member_id) + (theirs.answers ? " answers" : "");
+        const ClusterId cluster = own.serves ? own.cluster_id : theirs.cluster_id;
         const ReplicaAddress& address = config_.network.members[target.value];
         checks.push_back({Check::peer_port, target, subject, [=, this](const std::stop_token&) {
                               const auto answer = members_.client(target)->reach_peer_port(
@@ -151,6 +152,8 @@ void ClaimChecks::add_link_checks(std::vector<RunnableCheck>& checks, const Situ
                               return link_outcome(config_, "peer port " + address.peer_url, target,
                                                   error_in(answer));
                           }});
+        // A peer port that is closed may be the reason why the own member does not serve.
+        checks.back().runs_always = theirs.answers;
         checks.push_back({Check::client_port, target, subject, [=, this](const std::stop_token&) {
                               const auto answer =
                                   members_.client(target)->reach_client_port(link_deadline);

@@ -35,7 +35,9 @@ CheckOutcome check_room_of(const fs::path& folder, std::uint64_t needed, const s
     struct statvfs disk {};
     const std::string name = "the disk of " + whose + " in " + folder.string();
     if (::statvfs(folder.c_str(), &disk) != 0)
-        return check_fails(name + " cannot be used: " + reason_of(errno), {"mount it again"});
+        return check_fails(name + " cannot be used: " + reason_of(errno),
+                           {errno == EACCES ? "give that directory back its owner and its mode"
+                                            : "mount it again"});
     const std::uint64_t free = std::uint64_t{disk.f_bavail} * disk.f_frsize;
     if (free < needed)
         return check_fails(name + " is " + (free < (1U << 20) ? "full" : "nearly full") +

@@ -15,7 +15,10 @@ metadata:
     {{- with $set.labels }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
-  {{- with $set.annotations }}
+  {{- $annotations := deepCopy ($set.annotations | default dict) }}
+  {{- /* kubectl quorate status checks that Service. */}}
+  {{- if or (not .Owner) ((.Given).service).enabled }}{{ $_ := set $annotations "quorate/client-service" $name }}{{ end }}
+  {{- with $annotations }}
   annotations:
     {{- toYaml . | nindent 4 }}
   {{- end }}

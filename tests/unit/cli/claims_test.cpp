@@ -91,6 +91,22 @@ TEST_F(Claims, OfAnAgentWithoutChecksAreUnknownWithOneReason) {
                                   "unknown whether it heals:"));
 }
 
+TEST_F(Claims, NameTheClosedPeerPortThatKeepsAMemberFromServing) {
+    agents[2].self.ready = false;
+    refute(2, Check::peer_port, "the port is closed");
+    agents[0].self.raft_index = LogIndex{7};
+    EXPECT_THAT(text(), HasSubstr("replica 2: the port is closed"));
+    agents[0].self.raft_index = {};  // that etcd does not run
+    EXPECT_THAT(text(), testing::Not(HasSubstr("the port is closed")));
+}
+
+TEST_F(Claims, NeedEachResultFromOutsideOnceThereIsOne) {
+    agent::ClusterStatus merged = agent::merge({.desired = 3}, agents);
+    merged.prompt = agent::prompt_of_kubectl("db", "");
+    add_claims(merged, {{Check::admission, Truth::holds}});
+    EXPECT_EQ(verdict_on(HealthClaim::starts_again, merged)->truth, Truth::unknown);
+}
+
 TEST_F(Claims, AreNotProvenByOneAgentForAnother) {
     for (CheckResult one : std::exchange(agents[2].evidence.results, {}))
         agents[0].evidence.results.push_back(one);

@@ -8,7 +8,6 @@
 
 #include "adapters/json/field.hpp"
 #include "adapters/kube/quantity.hpp"
-#include "adapters/ports/checks.hpp"
 
 namespace quorate::cli::kubectl {
 namespace {
@@ -110,6 +109,31 @@ class Inquiry {
         return answers ? std::nullopt : not_mounted(pod);
     }
 
+    NextStep step_for_refusal(const std::string& message) const {
+        const auto describe = [&](const std::string& what) {
+            return agent::program_action(by_kubectl({"describe", what}));
+        };
+        const std::string sizes =
+            "controlPlane.statefulSet.resources or "
+            "controlPlane.statefulSet.persistence.volumeClaim.size";
+        if (const auto values = values_required_by(message); !values.empty())
+            return {"the quota requires resource requests or limits; make this change" +
+                        kept_in_values(values),
+                    agent::program_action(to_set(values))};
+        if (mentions(message, "exceeded quota"))
+            return {"raise the namespace's quota, or lower " + sizes, describe("resourcequota")};
+        if (mentions(message, " usage per "))
+            return {"fit " + sizes + " into the namespace's LimitRange", describe("limitrange")};
+        if (mentions(message, "failed calling webhook"))
+            return {"repair that webhook, or let it leave this namespace out"};
+        if (mentions(message, "error looking up service account"))
+            return {"create it again: repeat your last helm upgrade"};
+        return {mentions(message, "PodSecurity") || mentions(message, "security context")
+                    ? "change controlPlane.statefulSet.security to meet this policy"
+                    : "change the Helm values, or the policy named in this message",
+                agent::program_action(by_kubectl({"describe", "statefulset", cluster_.name()}))};
+    }
+
   private:
     std::optional<Finding> not_created(const Pod& pod) {
         const Json event =
@@ -120,27 +144,8 @@ class Inquiry {
         if (const std::size_t at = message.find(preamble); at != std::string::npos)
             message.erase(0, at + preamble.size());
         Finding cause = pod_finding("Kubernetes cannot create the pod: " + message,
-                                    text_field(event, "/firstTimestamp"),
-                                    "change the Helm values, or the policy named in this message",
-                                    by_kubectl({"describe", "statefulset", cluster_.name()}));
-        const std::string sizes =
-            "controlPlane.statefulSet.resources or "
-            "controlPlane.statefulSet.persistence.volumeClaim.size";
-        if (const auto values = values_required_by(message); !values.empty()) {
-            cause.next_step.advice =
-                "the quota requires resource requests or limits; make this change" +
-                kept_in_values(values);
-            cause.next_step.action = agent::program_action(to_set(values));
-        } else if (mentions(message, "exceeded quota")) {
-            cause.next_step.advice = "raise the namespace's quota, or lower " + sizes;
-            cause.next_step.action =
-                agent::program_action(by_kubectl({"describe", "resourcequota"}));
-        } else if (mentions(message, " usage per ")) {
-            cause.next_step.advice = "fit " + sizes + " into the namespace's LimitRange";
-            cause.next_step.action = agent::program_action(by_kubectl({"describe", "limitrange"}));
-        } else if (mentions(message, "PodSecurity") || mentions(message, "security context")) {
-            cause.next_step.advice = "change controlPlane.statefulSet.security to meet this policy";
-        }
+                                    text_field(event, "/firstTimestamp"), "", {});
+        cause.next_step = step_for_refusal(message);
         return cause;
     }
 
@@ -356,27 +361,6 @@ class Inquiry {
     std::map<std::string, Json> fetched_;
 };
 
-CheckOutcome check_named_objects(const Cluster& cluster) {
-    const Json& spec = field(cluster.statefulset(), "/spec");
-    Words needed;
-    if (const std::string service = text_field(spec, "/serviceName"); !service.empty())
-        needed.push_back("service/" + service);
-    for (const Json& volume : field(spec, "/template/spec/volumes"))
-        if (volume.contains("configMap") && field(volume, "/configMap/optional") != true)
-            needed.push_back("configmap/" + text_field(volume, "/configMap/name"));
-    if (needed.empty()) return check_passes();
-    Words words{"get", "--ignore-not-found", "--output=name"};
-    words.insert(words.end(), needed.begin(), needed.end());
-    const auto found = cluster.kubectl(std::move(words));
-    if (!found) return check_is_unknown(found.error());
-    for (const std::string& object : needed)
-        if (!mentions(*found, object + "\n"))
-            return check_fails(
-                object + " is missing, and a new pod needs it",
-                {"keep the pods running, and create it again: repeat your last helm upgrade"});
-    return check_passes();
-}
-
 }  // namespace
 
 void add_causes(const Cluster& cluster, Picture& picture) {
@@ -399,18 +383,8 @@ void add_causes(const Cluster& cluster, Picture& picture) {
     }
 }
 
-void check_objects_of_next_pod(const Cluster& cluster, std::vector<PodReply>& replies) {
-    for (PodReply& reply : replies) {
-        if (!reply.status) continue;
-        for (CheckResult& result : reply.status->evidence.results) {
-            if (result.check != Check::settings || result.truth != Truth::holds) continue;
-            CheckOutcome outcome = check_named_objects(cluster);
-            result.truth = outcome.truth;
-            result.what = std::move(outcome.what);
-            result.next_step = std::move(outcome.next_step);
-            return;
-        }
-    }
+NextStep step_for_refused_pod(const Cluster& cluster, const std::string& message) {
+    return Inquiry(cluster, true).step_for_refusal(message);
 }
 
 }  // namespace quorate::cli::kubectl

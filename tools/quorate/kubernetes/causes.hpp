@@ -10,9 +10,7 @@ namespace quorate::cli::kubectl {
 // only if an agent did not answer; those that the caller may not read are left out.
 void add_causes(const Cluster& cluster, Picture& picture);
 
-// A pod goes on without objects that the next one needs, and its agent may not read them. If the
-// Service or a ConfigMap that the StatefulSet names is missing, or cannot be read, that replaces
-// the first result of the check `settings` that has passed.
-void check_objects_of_next_pod(const Cluster& cluster, std::vector<PodReply>& replies);
+// `message`: with which the API server refuses to create a pod of this cluster.
+NextStep step_for_refused_pod(const Cluster& cluster, const std::string& message);
 
 }  // namespace quorate::cli::kubectl

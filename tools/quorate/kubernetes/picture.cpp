@@ -71,7 +71,7 @@ Row wide_part(const Json& pod, const MemberCells& cells) {
 }  // namespace
 
 Picture picture_of(const Json& statefulset, const std::vector<PodReply>& replies,
-                   const Spoken& spoken) {
+                   const Spoken& spoken, const std::vector<CheckResult>& outside) {
     Picture picture;
     picture.statefulset = statefulset;
     std::vector<agent::AgentStatus> answers;
@@ -89,7 +89,7 @@ Picture picture_of(const Json& statefulset, const std::vector<PodReply>& replies
     for (const PodReply& one : replies)
         if (const std::string node = text_field(one.pod.object, "/spec/nodeName"); !node.empty())
             status.nodes[one.pod.ordinal] = node;
-    add_claims(status);
+    add_claims(status, outside);
     return picture;
 }
 

@@ -22,7 +22,7 @@ struct Picture {
 
 // `replies`: one for each replica.
 Picture picture_of(const Json& statefulset, const std::vector<PodReply>& replies,
-                   const Spoken& spoken);
+                   const Spoken& spoken, const std::vector<CheckResult>& outside = {});
 
 // docs/reference/kubectl.md lists the fields.
 Json json_of(const Picture& picture);

@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <ctime>
+#include <future>
 #include <iostream>
 
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/kubernetes/backup_store.hpp"
 #include "tools/quorate/kubernetes/causes.hpp"
+#include "tools/quorate/kubernetes/outside_checks.hpp"
 #include "tools/quorate/kubernetes/pod_rollout.hpp"
 #include "tools/quorate/print/status_text.hpp"
 #include "tools/quorate/remote/await.hpp"
@@ -18,9 +20,10 @@ namespace quorate::cli {
 namespace {
 
 kubectl::Picture whole_picture(const kubectl::Cluster& cluster) {
-    std::vector<kubectl::PodReply> replies = cluster.ask_agents();
-    check_objects_of_next_pod(cluster, replies);
-    kubectl::Picture seen = picture_of(cluster.statefulset(), std::move(replies), cluster.spoken());
+    auto outside = std::async(std::launch::async, kubectl::run_outside_checks, std::cref(cluster));
+    const std::vector<kubectl::PodReply> replies = cluster.ask_agents();
+    kubectl::Picture seen =
+        picture_of(cluster.statefulset(), replies, cluster.spoken(), outside.get());
     add_causes(cluster, seen);
     add_pod_rollout(cluster, seen);
     return seen;
