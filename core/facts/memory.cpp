@@ -343,17 +343,38 @@ std::optional<Revision> own_revision(const Facts& facts) {
     return facts.reach->revision;
 }
 
-bool is_behind_backup(const Facts& facts) {
+// The backup has a revision that this volume lacks, and that no other one is known to have.
+static bool only_backup_is_known_to_reach(const Facts& facts) {
     const auto read = backup_read(facts);
     if (!read || own_revision(facts).value_or(read->newest) >= read->newest) return false;
-    const SmallMap<Ordinal, Reach> reaches = known_reaches(facts);
-    for (const auto& [ordinal, reach] : reaches)
+    for (const auto& [ordinal, reach] : known_reaches(facts))
         if (reach.revision >= read->newest) return false;
     for (const auto& [ordinal, probe] : facts.probes)
         if (probe.status.cluster_id == facts.record->cluster_id &&
             probe.status.revision >= read->newest)
             return false;
-    return quorum_would_start_without(facts, reaches,
+    return true;
+}
+
+std::vector<Ordinal> members_to_hear_from(const Facts& facts) {
+    if (facts.settings.policy.peers_wait == Span{} || !only_backup_is_known_to_reach(facts))
+        return {};
+    const SmallMap<Ordinal, Reach> reaches = known_reaches(facts);
+    std::vector<Ordinal> silent;
+    for (const auto& [ordinal, entry] : facts.record->replicas) {
+        if (entry.member_id.value == 0 || ordinal == facts.settings.self) continue;
+        if (!has_reported(facts, ordinal)) silent.push_back(ordinal);
+        // That member has served since its volume was read, so it may have the revision.
+        const Reach* reach = reaches.find(ordinal);
+        if (reach != nullptr && reach->last != LogPosition{} && reach->revision == Revision{})
+            return {};
+    }
+    return silent;
+}
+
+bool is_behind_backup(const Facts& facts) {
+    return only_backup_is_known_to_reach(facts) &&
+           quorum_would_start_without(facts, known_reaches(facts),
                                       [](Ordinal, const ReplicaEntry&, const Reach& reach) {
                                           return reach.revision != Revision{};
                                       });

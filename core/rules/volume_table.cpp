@@ -521,6 +521,13 @@ bool backup_is_unasked(const Case& volume) {
 bool backup_is_ahead(const Case& volume) {
     return etcd_may_start(volume) && is_behind_backup(volume.state().facts);
 }
+bool backup_may_be_ahead(const Case& volume) {
+    return etcd_may_start(volume) && !members_to_hear_from(volume.state().facts).empty();
+}
+bool quorum_may_return(const State& state);
+bool silent_members_may_return(const Case& volume) {
+    return backup_may_be_ahead(volume) && quorum_may_return(volume.state());
+}
 
 struct Row {
     bool (*when)(const Case&);
@@ -627,6 +634,9 @@ constexpr std::array table{
                                                  restore_backup_step, what_the_backup_has),
     parks<majority_went_back>              (X35, "this volume and others were rolled back; starting etcd on them would lose acknowledged writes",
                                                  quorum_is_needed_step, what_is_missing),
+    waits<silent_members_may_return>       ("the backup has newer data than this volume, and a silent member may have it too"),
+    parks<backup_may_be_ahead>             (X46, "this volume lacks writes that the backup has, and the agents of members that may have them do not answer",
+                                                 "start the other replicas, and check the network and DNS between their agents", what_the_backup_has),
     waits<record_may_be_old>               ("another agent has a newer record and is restoring it"),
     parks<marks_cannot_be_checked>         (X45, "this release of etcd would shut out members that the database marks as removed, and the log does not show whether they are",
                                                  "let etcd 3.5 serve on this replica once more"),

@@ -779,6 +779,20 @@ TEST(VolumeTable, AQuorumThatIsBehindTheBackupDoesNotStart) {
     EXPECT_EQ("X28 -> claiming", moved(turn_replica(state))) << "one member may be behind";
 }
 
+TEST(VolumeTable, AVolumeThatIsBehindTheBackupWaitsForAMemberThatIsNot) {
+    State state = after_asking(with_a_backup(), BackupRead{.newest = Revision{591}});
+    PeerFact ahead = state.facts.peers[Ordinal{1}];
+    ahead.report.reach->revision = Revision{591};
+    state.facts.peers = {};
+    state.facts.peers_asked_at = state.now - minutes(1);
+    state.facts.none_serves_since = state.now;
+    EXPECT_EQ("none", moved(turn_replica(state)));
+    state.facts.none_serves_since = state.now - minutes(1);
+    EXPECT_EQ("X46 -> parked", moved(turn_replica(state)));
+    state.facts.peers[Ordinal{1}] = ahead;
+    EXPECT_EQ("X28 -> claiming", moved(turn_replica(state)));
+}
+
 // Replica 0 was stopped last, and is the only one that is desired again.
 TEST(VolumeTable, NoRebuildIsAutomaticUnlessTheBackupAgrees) {
     State state = with_a_backup();
