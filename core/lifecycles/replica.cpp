@@ -495,6 +495,8 @@ constexpr Rule<ReplicaState, View> rules[] = {
 
     {R47,  parked,             agent_may_stop,                start_over,          examining,          "the agent is stopping"},
     {wait, parked,             etcd_still_runs},
+    // A record that is put back changes nothing about the volume, so the cause stays in the status.
+    {RuleId{}, parked,         volume_table_says<VolumeVerdict::put_record_back>, as_found<put_record_back>, parked, {}},
     {R26,  parked,             reason_is_gone,                start_over,          examining,          "manual action is no longer required"},
     // A person has removed one cause, and must be told the next.
     {RuleId{}, parked,         reason_has_changed,            as_found<park>,      parked,             {}},
