@@ -489,6 +489,8 @@ TEST_F(Kubectl, PauseStopsAllReplicasAndResumeStartsAsMany) {
     cluster().await_no_pods();
     EXPECT_TRUE(has(must_quorate({"status", "q"}), "paused: members and data are kept"));
     EXPECT_EQ(cluster().record().replicas.size(), 3U) << "no member was removed";
+    // As if another tool had scaled it to zero.
+    cluster().must_kubectl({"annotate", "statefulset", "q", "quorate/replicas-before-pause-"});
     must_quorate({"resume", "q"});
     must_quorate({"wait", "q", "--for", "steady", "--replicas", "3", "--timeout", "170s"});
     cluster().await_steady(3);

@@ -39,14 +39,7 @@ class KubectlRestores final : public Restores {
     KubectlRestores(const Remote& remote, const kubectl::Cluster& cluster)
         : remote_(remote), cluster_(cluster) {}
 
-    Result<std::optional<ClusterRecord>> record() const override {
-        const kube::Names names{cluster_.name(), cluster_.space()};
-        const std::string text =
-            QUORATE_TRY(cluster_.kubectl({"get", "configmap", kube::record_of(names).name,
-                                          "--ignore-not-found", "--output", "json"}));
-        if (text.empty()) return std::optional<ClusterRecord>();
-        return kube::record_in(json_in(text), names);
-    }
+    Result<std::optional<ClusterRecord>> record() const override { return cluster_.record(); }
 
     Result<Source> reach(Source source) const override {
         if (const auto known = record().value_or(std::nullopt); known && is_founded(*known))

@@ -47,6 +47,16 @@ std::optional<std::uint32_t> remembered_in(const Json& statefulset) {
     return static_cast<std::uint32_t>(text[0] - '0');
 }
 
+// For a StatefulSet that another tool has scaled to zero: enough for every member.
+std::optional<std::uint32_t> replicas_of_members(const Cluster& cluster) {
+    std::optional<std::uint32_t> replicas;
+    if (const auto record = cluster.record().value_or(std::nullopt))
+        for (const auto& [replica, entry] : record->replicas)
+            if (entry.member_id != MemberId{})
+                replicas = std::max(replicas.value_or(0), replica.value + 1);
+    return replicas;
+}
+
 struct ResumeArguments : CommonArguments {
     std::optional<std::uint32_t> replicas;
 };
@@ -82,13 +92,13 @@ Result<void> resume(const ResumeArguments& arguments) {
                   << " replicas are desired" << std::endl;
         return {};
     }
-    const auto replicas =
-        arguments.replicas ? arguments.replicas : remembered_in(cluster.statefulset());
+    auto replicas = arguments.replicas ? arguments.replicas : remembered_in(cluster.statefulset());
+    if (!replicas) replicas = replicas_of_members(cluster);
     if (!replicas)
         return bad_input(
             cluster.name() +
-            " was not paused by this command; pass the previous replica count with --replicas "
-            "(see kubectl quorate members): a lower count would remove members");
+            " was not paused by this command, and its record cannot be read; pass the previous "
+            "replica count with --replicas: a lower count would remove members");
     QUORATE_TRY(
         cluster.scale(cluster.statefulset(), *replicas, {{replicas_before_pause, nullptr}}));
     std::cout << cluster.name() << " is resuming with " << *replicas << " replicas" << std::endl;

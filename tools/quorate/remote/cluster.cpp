@@ -13,6 +13,7 @@
 #include "adapters/base/replica_name.hpp"
 #include "adapters/json/field.hpp"
 #include "adapters/json/text.hpp"
+#include "adapters/kube/store.hpp"
 #include "adapters/questions/program_line.hpp"
 #include "adapters/questions/questions.hpp"
 #include "core/base/limits.hpp"
@@ -267,6 +268,14 @@ Result<Json> Cluster::get(Words words) const {
     if (!json.is_object())
         return failure_of(FailureCause::refusal, "did not print JSON", "kubectl get");
     return json;
+}
+
+Result<std::optional<ClusterRecord>> Cluster::record() const {
+    const kube::Names names{name_, space()};
+    const std::string text = QUORATE_TRY(kubectl({"get", "configmap", kube::record_of(names).name,
+                                                  "--ignore-not-found", "--output", "json"}));
+    if (text.empty()) return std::optional<ClusterRecord>();
+    return kube::record_in(json_in(text), names);
 }
 
 Words Cluster::exec_words(const Pod& pod, const Words& command, bool reads) const {

@@ -70,6 +70,7 @@ class Cluster {
     }
 
     Result<Json> get(Words words) const;
+    Result<std::optional<ClusterRecord>> record() const;  // nullopt: there is none
     Result<std::string> kubectl(Words words, const std::string& input = {}) const;
     // Runs a program of the image in the agent's container. Its stdout goes to `out`, if that is
     // given.
