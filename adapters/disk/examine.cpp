@@ -2,6 +2,7 @@
 
 #include <sys/file.h>
 #include <sys/statvfs.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -9,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "adapters/base/wording.hpp"
 #include "adapters/disk/bbolt.hpp"
 #include "adapters/disk/file.hpp"
 #include "adapters/disk/identity.hpp"
@@ -291,8 +293,12 @@ Result<void> take_identity(const Volume& volume, DiskReport& report) {
 Result<void> refuse_broken_link(const fs::path& data_directory) {
     std::error_code error;
     if (!fs::is_symlink(data_directory, error) || fs::exists(data_directory, error)) return {};
-    return unavailable("links to " + fs::read_symlink(data_directory, error).string() +
-                           ", which does not exist; mount that disk, or remove the link",
+    const std::string target = fs::read_symlink(data_directory, error);
+    return unavailable("links to " + target +
+                           ", which does not exist; mount that disk. Only if the disk is new, run "
+                           "on its machine: sudo install --directory --mode=700 --owner=" +
+                           std::to_string(::geteuid()) + " " +
+                           as_word(data_directory.parent_path() / target),
                        data_directory.string());
 }
 

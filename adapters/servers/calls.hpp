@@ -51,7 +51,8 @@ inline constexpr std::string_view batch_path = "/messages";
 // Takes the address of a machine that asks to join. Answers with the first of its ports that is
 // closed for that server, in decimal, or with nothing.
 inline constexpr std::string_view try_ports_path = "/try-ports";
-inline constexpr std::string_view client_url_path = "/etcd/client-url";  // advertised_client_url()
+inline constexpr std::string_view client_url_path = "/etcd/client-url";   // advertised_client_url()
+inline constexpr std::string_view agent_failure_path = "/agent/failure";  // last_agent_failure()
 // For the replica there (adapters/questions/door_line.hpp).
 inline constexpr std::string_view question_path = "/question";
 

@@ -4,6 +4,7 @@
 #include <csignal>
 
 #include "adapters/base/environment.hpp"
+#include "adapters/base/files.hpp"
 #include "adapters/base/own_program.hpp"
 #include "adapters/base/reserve.hpp"
 #include "adapters/base/warn.hpp"
@@ -39,6 +40,10 @@ process::KeptProgram agent_program(const machine::Layout& layout, Ordinal self) 
     agent.environment = agent_environment();
     agent.pid_file = layout.agent_pid(self);
     return agent;
+}
+
+std::filesystem::path agent_failure_file(const machine::Layout& layout) {
+    return layout.cluster() / "agent-failure";
 }
 
 }  // namespace
@@ -89,6 +94,17 @@ void AgentKeeper::probe() {
             probe_timer_.set(pause, [this] { probe(); });
         });
     });
+}
+
+void note_agent_failure(const machine::Layout& layout, const std::string& error) {
+    if (error == last_agent_failure(layout)) return;
+    const std::filesystem::path file = agent_failure_file(layout);
+    // The caller prints the error too.
+    std::ignore = error.empty() ? remove_tree(file) : replace_file(file, error);
+}
+
+std::string last_agent_failure(const machine::Layout& layout) {
+    return read_file(agent_failure_file(layout)).value_or(std::nullopt).value_or("");
 }
 
 }  // namespace quorate::servers

@@ -49,4 +49,9 @@ class AgentKeeper {
     Tasks tasks_;
 };
 
+// The error with which the agent has last ended, for `status` on any server. An empty one is noted
+// when the agent runs. A disk that takes no writes leaves the former text.
+void note_agent_failure(const machine::Layout& layout, const std::string& error);
+std::string last_agent_failure(const machine::Layout& layout);
+
 }  // namespace quorate::servers

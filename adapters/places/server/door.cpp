@@ -9,6 +9,7 @@
 #include "adapters/config/owners_etcd.hpp"
 #include "adapters/etcd/url.hpp"
 #include "adapters/places/machine/generations.hpp"
+#include "adapters/places/server/agent_keeper.hpp"
 #include "adapters/questions/agent_socket.hpp"
 #include "core/consensus/set_claim.hpp"
 #include "core/wire/consensus.hpp"
@@ -83,6 +84,7 @@ Result<std::string> answer_command(const machine::Layout& layout, Ordinal self,
                                    const std::string& body) {
     if (path == try_ports_path) return closed_port_of(body, options);
     if (path == client_url_path) return advertised_client_url(layout, self);
+    if (path == agent_failure_path) return last_agent_failure(layout);
     return refused("this release does not know " + path, "");
 }
 

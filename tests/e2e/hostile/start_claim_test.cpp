@@ -40,6 +40,19 @@ TEST_F(StartClaim, FailsWithoutAFileThatAStartNeeds) {
         expect_refuted_without(file);
 }
 
+TEST_F(StartClaim, IsFollowedByTheErrorOfAnAgentThatCannotStart) {
+    form_healthy({.replicas = 1, .set = {}, .lone_etcd = true});
+    const std::string etcd = cluster().etcd();
+    fs::rename(etcd, etcd + ".away");
+    cluster().kill_agent(0);
+    cluster().await("the agent's error", [&] {
+        const auto ran = cluster().command({"status"});
+        return (ran.out + ran.err).find("its agent cannot start: " + etcd) != std::string::npos;
+    });
+    fs::rename(etcd + ".away", etcd);
+    cluster().await("healthy");
+}
+
 TEST_F(StartClaim, FailsWithAnEtcdThatCannotReadTheData) {
     const xv::Release* older = etcd_release("3.5");
     if (older == nullptr || etcd_release("3.6") == nullptr) GTEST_SKIP() << "needs etcd 3.5, 3.6";

@@ -80,7 +80,9 @@ func (p Plan) machinesThat(isSuch func(*Thing) bool) (letters string) {
 // isFair says whether a copy of each write is left, and a machine on which to ask.
 func (p Plan) isFair() bool {
 	harmsBackup := p.machinesThat(func(t *Thing) bool { return t.harmsBackup }) != ""
-	return !(harmsBackup && len(p.machinesThat(destroysData)) > 1) &&
+	// A salvage issues certificates by the shifted clock for an etcd whose clock cannot be shifted.
+	blocksSalvage := p.machinesThat(func(t *Thing) bool { return t.name == "clock-ahead" }) != ""
+	return !((harmsBackup || blocksSalvage) && len(p.machinesThat(destroysData)) > 1) &&
 		len(p.machinesThat(func(t *Thing) bool { return t.destroysFiles })) < 3
 }
 

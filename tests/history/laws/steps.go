@@ -29,6 +29,7 @@ var (
 		`|journalctl --unit \w+|quorate adopt undo( --force)?`)
 	inOutput = regexp.MustCompile(`(?m)(?:^ +|: |run )((?:sudo |kubectl )?quorate ` +
 		`(?:(?:recover|restore) (?:plan|apply)|server (?:install|remove|give-up)|adopt (?:add|apply))[^,;\n]*)$`)
+	forNewDisk    = regexp.MustCompile(`Only if the disk is new, run on its machine: (sudo [^(]*)`)
 	hintOfSystemd = regexp.MustCompile(`systemctl status \w+\.service`)
 	removal       = regexp.MustCompile(`server (remove|give-up)((?: [a-e]\b)+)`)
 	showsOnly     = regexp.MustCompile(`^(sudo |kubectl )?(quorate (log|explain|status|check|wait)|journalctl|systemctl status|dmesg|df|tail)` +
@@ -132,10 +133,13 @@ func (r *Round) takeStep(s *Status, problem Problem) bool {
 	} else if isProse {
 		command = inProse.FindString(problem.NextStep)
 	}
+	about := s.machineOf(problem)
+	if printed := forNewDisk.FindStringSubmatch(problem.text()); printed != nil && about != nil && about.lostFiles {
+		command = printed[1]
+	}
 	if command == "" || !r.holds(problem.NextStep, command, s.on) {
 		return false
 	}
-	about := s.machineOf(problem)
 	if everywhere.MatchString(problem.NextStep) && !strings.Contains(command, "--alone") {
 		machines = r.site.platform.terminals()
 	} else if about != nil && (!strings.Contains(command, "quorate ") || elsewhere.MatchString(problem.NextStep)) {

@@ -8,6 +8,7 @@
 #include "adapters/machine/record.hpp"
 #include "adapters/pki/pki.hpp"
 #include "adapters/places/machine/generations.hpp"
+#include "adapters/places/server/agent_keeper.hpp"
 #include "adapters/places/server/directory.hpp"
 #include "adapters/places/server/loopback.hpp"
 #include "adapters/places/server/shared_files.hpp"
@@ -16,7 +17,6 @@
 #include "core/consensus/give_up.hpp"
 #include "core/rules/checkup/checkup.hpp"
 #include "core/rules/quorum.hpp"
-#include "tools/cli/printable.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/remote/member.hpp"
 #include "tools/quorate/user/path_owners.hpp"
@@ -228,6 +228,21 @@ Doubts ServerRemote::doubts() const {
     return all;
 }
 
+// False: the problem is another one, or the server does not know why its agent is silent.
+bool ServerRemote::name_failing_agent(Finding& problem, const consensus::ServerView& view) const {
+    const Ordinal replica = problem.replica.value_or(no_replica);
+    if (problem.topic != Topic::agent || !is_reached(view, replica)) return false;
+    const std::string error =
+        is_here(replica)
+            ? servers::last_agent_failure(layout().of_replica(replica))
+            : post(replica, servers::agent_failure_path, "", ask_deadline).value_or("");
+    if (error.empty()) return false;
+    problem.what = "its agent cannot start: " + error.substr(0, 2 * limits::detail_max);
+    problem.doing = "keeps trying to start the agent";
+    problem.next_step = {"correct that on its machine"};
+    return true;
+}
+
 // Clients that read the member list, such as Patroni without use_proxies, go to the wrong address.
 void ServerRemote::add_former_addresses(ClusterStatus& status) const {
     for (const MemberReport& member : status.members) {
@@ -402,7 +417,8 @@ Result<ClusterStatus> ServerRemote::status() {
             return one.topic == Topic::outage || one.topic == Topic::member;
         });
     for (Finding& one : status.problems)
-        if (!name_failing_disk(one, layout())) name_silent_server(one, layout(), *view, doubts());
+        if (!name_failing_disk(one, layout()) && !name_failing_agent(one, *view))
+            name_silent_server(one, layout(), *view, doubts());
     if (local_.options.is_adopted)
         add_problems_of_owners_files(layout(), local_.self.replica, status);
     else if (!local_.options.is_on_loopback)

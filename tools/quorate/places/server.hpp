@@ -57,6 +57,7 @@ class ServerRemote final : public LocalRemote {
 
   private:
     void add_former_addresses(ClusterStatus& status) const;
+    bool name_failing_agent(Finding& problem, const consensus::ServerView& view) const;
     // The servers whose certificates were not trusted at the last call.
     std::map<Ordinal, peer::Doubt> doubts() const;
 

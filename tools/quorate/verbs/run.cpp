@@ -4,6 +4,7 @@
 #include "adapters/agent/agent.hpp"
 #include "adapters/places/pod/first_process.hpp"
 #include "adapters/places/pod/pod_place.hpp"
+#include "adapters/places/server/agent_keeper.hpp"
 #include "adapters/places/server/server_place.hpp"
 #include "tools/cli/commit.hpp"
 #include "tools/quorate/home.hpp"
@@ -18,11 +19,15 @@ struct RunArguments {
     std::vector<std::string> command;
 };
 
-Result<int> run_at(const Result<std::unique_ptr<agent::Place>>& place) {
+Result<int> run_at(
+    const Result<std::unique_ptr<agent::Place>>& place,
+    const std::function<void(const std::string&)>& note_failure = [](const std::string&) {}) {
+    note_failure(place ? "" : text_of(place.error()));
     if (!place) return failure_of(FailureCause::input, place.error());
     const auto ended = agent::run_agent(**place, release());
     if (ended) return 0;
     printed_now(ended.error().cause);  // to close the place may take long
+    note_failure(text_of(ended.error().cause));
     return static_cast<int>(ended.error().exit);
 }
 
@@ -36,7 +41,8 @@ Result<int> run(const RunArguments& arguments) {
     }
     const machine::Layout layout = home_at(arguments.dir);
     QUORATE_TRY(must_be_home(layout));
-    return run_at(servers::ServerPlace::open(layout));
+    return run_at(servers::ServerPlace::open(layout),
+                  std::bind_front(servers::note_agent_failure, layout));
 }
 
 }  // namespace
