@@ -356,7 +356,7 @@ static bool only_backup_is_known_to_reach(const Facts& facts) {
     return true;
 }
 
-std::vector<Ordinal> members_to_hear_from(const Facts& facts) {
+std::vector<Ordinal> silent_members_that_may_be_ahead(const Facts& facts) {
     if (facts.settings.policy.peers_wait == Span{} || !only_backup_is_known_to_reach(facts))
         return {};
     const SmallMap<Ordinal, Reach> reaches = known_reaches(facts);

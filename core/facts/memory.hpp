@@ -109,7 +109,7 @@ std::optional<Revision> own_revision(const Facts& facts);
 bool is_behind_backup(const Facts& facts);
 // The members whose agents are silent, while only the backup is known to have a revision. One of
 // them has it, or they have gone back too and would elect a leader with this member.
-std::vector<Ordinal> members_to_hear_from(const Facts& facts);
+std::vector<Ordinal> silent_members_that_may_be_ahead(const Facts& facts);
 
 // Every other agent has reported in this life of this one, or had `peers_wait` to do so.
 bool all_have_reported(const Facts& facts, const Now& now);

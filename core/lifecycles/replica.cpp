@@ -498,7 +498,7 @@ constexpr Rule<ReplicaState, View> rules[] = {
     // A record that is put back changes nothing about the volume, so the cause stays in the status.
     {RuleId{}, parked,         volume_table_says<VolumeVerdict::put_record_back>, as_found<put_record_back>, parked, {}},
     {R26,  parked,             reason_is_gone,                start_over,          examining,          "manual action is no longer required"},
-    // A person has removed one cause, and must be told the next.
+    // A person has removed one cause, and needs to see the next.
     {RuleId{}, parked,         reason_has_changed,            as_found<park>,      parked,             {}},
 };
 // clang-format on

@@ -4,6 +4,7 @@
 
 #include "core/facts/doubts.hpp"
 #include "core/facts/evidence.hpp"
+#include "core/facts/memory.hpp"
 #include "core/rules/operations.hpp"
 #include "core/rules/quorum.hpp"
 
@@ -97,8 +98,10 @@ bool awaits_peers(const State& state, const MemberStatus& newest) {
     if (facts.etcd_running && content_is_suspect(state, newest)) return true;
     if (state.replica.phase == ReplicaPhase::awaiting_admission)
         return !some_member_serves(facts) || peers_doubt_some_member(state);
+    const bool has_done_its_part =
+        facts.etcd_running || !silent_members_that_may_be_ahead(facts).empty();
     // If other members serve, the replicas below this one exist already.
-    return facts.etcd_running && too_few_so_far(record, self) && !some_member_serves(facts);
+    return has_done_its_part && too_few_so_far(record, self) && !some_member_serves(facts);
 }
 
 bool passes_readiness_probe(const State& state, const MemberStatus& newest) {

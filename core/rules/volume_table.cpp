@@ -522,7 +522,8 @@ bool backup_is_ahead(const Case& volume) {
     return etcd_may_start(volume) && is_behind_backup(volume.state().facts);
 }
 bool backup_may_be_ahead(const Case& volume) {
-    return etcd_may_start(volume) && !members_to_hear_from(volume.state().facts).empty();
+    return etcd_may_start(volume) &&
+           !silent_members_that_may_be_ahead(volume.state().facts).empty();
 }
 bool quorum_may_return(const State& state);
 bool silent_members_may_return(const Case& volume) {

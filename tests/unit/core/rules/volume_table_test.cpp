@@ -787,6 +787,7 @@ TEST(VolumeTable, AVolumeThatIsBehindTheBackupWaitsForAMemberThatIsNot) {
     state.facts.peers_asked_at = state.now - minutes(1);
     state.facts.none_serves_since = state.now;
     EXPECT_EQ("none", moved(turn_replica(state)));
+    EXPECT_TRUE(awaits_peers(state, MemberStatus{})) << "so that the next pod is created";
     state.facts.none_serves_since = state.now - minutes(1);
     EXPECT_EQ("X46 -> parked", moved(turn_replica(state)));
     state.facts.peers[Ordinal{1}] = ahead;
