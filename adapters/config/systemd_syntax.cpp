@@ -1,6 +1,10 @@
 #include "adapters/config/systemd_syntax.hpp"
 
+#include <algorithm>
+#include <map>
 #include <sstream>
+
+#include "adapters/base/files.hpp"
 
 namespace quorate::agent {
 namespace {
@@ -53,6 +57,22 @@ Assignments assignments_in(const std::string& text) {
         whole.clear();
     }
     return found;
+}
+
+Assignments assignments_of_unit(const std::vector<std::filesystem::path>& folders,
+                                const std::string& unit) {
+    std::map<std::string, std::filesystem::path> files;
+    for (const std::filesystem::path& folder : folders) {
+        if (present(folder / unit)) files.emplace("", folder / unit);
+        const std::filesystem::path drop_ins = folder / (unit + ".d");
+        for (const std::string& name : names_in(drop_ins).value_or(std::vector<std::string>()))
+            if (name.ends_with(".conf")) files.emplace(name, drop_ins / name);
+    }
+    Assignments all;
+    for (const auto& [name, file] : files)
+        std::ranges::move(assignments_in(read_file(file).value_or(std::nullopt).value_or("")),
+                          std::back_inserter(all));
+    return all;
 }
 
 Assignments variables_in(const std::string& text) {

@@ -164,6 +164,10 @@ CheckOutcome check_data_files(const AgentConfig& config, const std::optional<Lin
         paths.push_back(wal / *last);
     for (const fs::path& path : paths)
         if (auto access = check_access(path, R_OK | W_OK); !has_passed(access)) return access;
+    // [v3.6.16 etcdmain/etcd.go identifyDataDirOrDie]
+    if (present(data / "proxy"))
+        return check_fails("etcd does not start while " + (data / "proxy").string() + " exists",
+                           {"move it away; a former start as a proxy has left it"});
     const auto is_open = disk::db_in_use(data);
     if (!is_open) return check_is_unknown(is_open.error());
     if (!*is_open)

@@ -18,45 +18,40 @@ struct EnvironmentFile {
     bool is_optional = false;
 };
 
-// systemd.unit(5): the unit's file, and then its drop-ins in the order of their names.
-std::vector<std::string> texts_of_unit(const Paths& folders, const std::string& unit) {
-    std::map<std::string, std::filesystem::path> files;
-    for (const std::filesystem::path& folder : folders) {
-        if (present(folder / unit)) files.emplace("", folder / unit);
-        const std::filesystem::path drop_ins = folder / (unit + ".d");
-        for (const std::string& name : names_in(drop_ins).value_or(std::vector<std::string>()))
-            if (name.ends_with(".conf")) files.emplace(name, drop_ins / name);
-    }
-    std::vector<std::string> texts;
-    for (const auto& [name, file] : files)
-        texts.push_back(read_file(file).value_or(std::nullopt).value_or(""));
-    return texts;
-}
-
 // Without those that have a wildcard, or a specifier other than the unit's name.
-std::vector<EnvironmentFile> environment_files_of(const Paths& folders, const std::string& unit) {
+std::vector<EnvironmentFile> environment_files_of(const agent::Assignments& settings,
+                                                  const std::string& unit) {
     std::vector<EnvironmentFile> files;
-    for (const std::string& text : texts_of_unit(folders, unit))
-        for (auto [name, value] : agent::assignments_in(text)) {
-            if (name != "EnvironmentFile") continue;
-            for (const char* specifier : {"%p", "%N"})
-                if (const std::size_t at = value.find(specifier); at != value.npos)
-                    value.replace(at, 2, unit.substr(0, unit.rfind('.')));
-            if (value.empty())
-                files.clear();
-            else if (const bool is_optional = value.starts_with('-');
-                     value.find_first_of("%*?[") == value.npos)
-                files.push_back({value.substr(is_optional ? 1 : 0), is_optional});
-        }
+    for (auto [name, value] : settings) {
+        if (name != "EnvironmentFile") continue;
+        for (const char* specifier : {"%p", "%N"})
+            if (const std::size_t at = value.find(specifier); at != value.npos)
+                value.replace(at, 2, unit.substr(0, unit.rfind('.')));
+        if (value.empty())
+            files.clear();
+        else if (const bool is_optional = value.starts_with('-');
+                 value.find_first_of("%*?[") == value.npos)
+            files.push_back({value.substr(is_optional ? 1 : 0), is_optional});
+    }
     return files;
 }
 
-void set_variables(std::vector<std::string>& environment, const std::string& text) {
-    for (const auto& [name, value] : agent::variables_in(text)) {
-        const std::string prefix = name + "=";
-        std::erase_if(environment, [&](const std::string& one) { return one.starts_with(prefix); });
-        environment.push_back(prefix + value);
-    }
+void unset(std::vector<std::string>& environment, const std::string& name) {
+    std::erase_if(environment, [&](const std::string& one) { return one.starts_with(name + "="); });
+}
+
+agent::Assignments command_and_variables_in(agent::Assignments settings) {
+    std::erase_if(settings, [](const auto& one) {
+        return one.first != "ExecStart" && one.first != "Environment";
+    });
+    return settings;
+}
+
+CheckOutcome needs_a_start(const std::string& what, const std::string& unit) {
+    return check_is_unknown(what + " was changed, and only a start shows whether that works",
+                            {"undo that; or, while the other members serve, run on that machine: "
+                             "sudo systemctl daemon-reload && sudo systemctl restart " +
+                             unit});
 }
 
 // etcd checks its options, and then ends at a data directory that cannot exist. Empty: it has
@@ -100,15 +95,25 @@ CheckOutcome try_options(const agent::OwnersEtcd& running, agent::OwnersStart st
         if (!present(file)) return fails("a start would not find " + file.string());
     const auto complaint = complaint_of(*next, config_copy);
     if (!complaint) return check_is_unknown(complaint.error());
-    return complaint->empty() ? check_passes() : fails("etcd rejects them: " + *complaint);
+    if (!complaint->empty()) return fails("etcd rejects them: " + *complaint);
+    for (const std::string name : {"listen-client-urls", "listen-peer-urls", "wal-dir"})
+        if (next->option(name) != running.option(name))
+            return needs_a_start(name + " in " + names, running.start().unit);
+    return check_passes();
 }
 
 }  // namespace
 
 CheckOutcome OwnersOptionsCheck::run(const agent::OwnersEtcd& running) {
-    if (!first_) first_ = running;
     agent::OwnersStart next = running.start();
-    const std::vector<EnvironmentFile> files = environment_files_of(unit_folders_, next.unit);
+    const agent::Assignments settings = agent::assignments_of_unit(unit_folders_, next.unit);
+    if (!first_) {
+        first_ = running;
+        first_command_ = command_and_variables_in(settings);
+    }
+    if (command_and_variables_in(settings) != first_command_)
+        return needs_a_start("ExecStart or Environment of " + next.unit, next.unit);
+    const std::vector<EnvironmentFile> files = environment_files_of(settings, next.unit);
     Paths paths;
     for (const EnvironmentFile& file : files)
         paths.push_back(file.path);
@@ -116,6 +121,8 @@ CheckOutcome OwnersOptionsCheck::run(const agent::OwnersEtcd& running) {
     const std::vector<FileStamp> stamps = stamps_of(paths);
     if (stamps == passed_stamps_) return check_passes();
 
+    for (const std::string& name : names_from_files_)
+        unset(next.environment, name);
     for (std::size_t i = 0; i < files.size(); ++i) {
         const auto& [path, is_optional] = files[i];
         const bool has_changed = first_stamps_.emplace(path, stamps[i]).first->second != stamps[i];
@@ -129,7 +136,12 @@ CheckOutcome OwnersOptionsCheck::run(const agent::OwnersEtcd& running) {
             return check_fails(
                 path.string() + " is missing, so systemd would not start " + next.unit,
                 {"put it back"});
-        if (text && *text) set_variables(next.environment, **text);
+        for (const auto& [name, value] :
+             agent::variables_in(text.value_or(std::nullopt).value_or(""))) {
+            unset(next.environment, name);
+            next.environment.push_back(name + "=" + value);
+            names_from_files_.insert(name);
+        }
     }
     CheckOutcome outcome = try_options(*first_, std::move(next), paths, config_copy_);
     if (has_passed(outcome)) passed_stamps_ = stamps;

@@ -8,6 +8,7 @@
 
 #include "adapters/base/file_stamps.hpp"
 #include "adapters/config/owners_etcd.hpp"
+#include "adapters/config/systemd_syntax.hpp"
 #include "adapters/ports/checks.hpp"
 
 namespace quorate::servers {
@@ -22,14 +23,16 @@ class OwnersOptionsCheck {
                        std::filesystem::path config_copy)
         : unit_folders_(std::move(unit_folders)), config_copy_(std::move(config_copy)) {}
 
-    // `running`: with the variables of the last start. Unknown: a file has changed since the first
-    // call, and only root may read it.
+    // `running`: with the variables of the last start. Unknown: what has changed since the first
+    // call can be tried only by a start.
     CheckOutcome run(const agent::OwnersEtcd& running);
 
   private:
     std::vector<std::filesystem::path> unit_folders_;
     std::filesystem::path config_copy_;
     std::optional<agent::OwnersEtcd> first_;  // with the configuration file as it was then
+    agent::Assignments first_command_;
+    std::set<std::string> names_from_files_;  // of variables; one that is taken out is unset
     std::map<std::filesystem::path, FileStamp> first_stamps_;
     std::optional<std::vector<FileStamp>> passed_stamps_;
 };

@@ -1,8 +1,11 @@
 #include "adapters/places/server/server_checks.hpp"
 
 #include <algorithm>
+#include <sstream>
 
 #include "adapters/config/owners_etcd.hpp"
+#include "adapters/config/systemd_syntax.hpp"
+#include "adapters/disk/in_memory.hpp"
 #include "adapters/places/machine/generations.hpp"
 #include "adapters/places/server/owners_options_check.hpp"
 #include "adapters/servers/calls.hpp"
@@ -25,7 +28,8 @@ std::string own_unit() {
 
 // Those that outlast a boot, the one that prevails first.
 std::vector<std::filesystem::path> unit_folders() {
-    return {"/etc/systemd/system", "/usr/lib/systemd/system", "/lib/systemd/system"};
+    return {"/etc/systemd/system", "/usr/local/lib/systemd/system", "/usr/lib/systemd/system",
+            "/lib/systemd/system"};
 }
 
 // By the links that `systemctl enable` makes (systemd.unit(5)).
@@ -40,14 +44,47 @@ bool is_wanted_at_boot(const std::string& unit) {
     return false;
 }
 
-CheckOutcome check_unit(const std::string& unit) {
+// Generators write their units anew at each boot. An instance has the file of its template.
+bool is_found_at_boot(const std::string& service) {
+    std::vector<std::filesystem::path> folders = unit_folders();
+    for (const std::string ending : {"", ".early", ".late"})
+        folders.emplace_back("/run/systemd/generator" + ending);
+    return std::ranges::any_of(folders, [&](const std::filesystem::path& folder) {
+        std::error_code error;
+        return exists(folder / service, error) ||
+               exists(folder / (service.substr(0, service.find('@')) + "@.service"), error);
+    });
+}
+
+CheckOutcome check_unit_files(const std::string& unit) {
+    if (!is_found_at_boot(unit))
+        return check_fails("a boot would not find the unit file of " + unit,
+                           {"put it into /etc/systemd/system"});
+    for (const auto& [name, value] : agent::assignments_of_unit(unit_folders(), unit)) {
+        std::istringstream needed(name == "Requires" || name == "BindsTo" ? value : "");
+        for (std::string other; needed >> other;)
+            if (other.ends_with(".service") && other.find('%') == other.npos &&
+                !is_found_at_boot(other))
+                return check_fails(unit + " requires " + other + ", which does not exist",
+                                   {"install that service, or take it out of " + name + "="});
+    }
+    return check_passes();
+}
+
+CheckOutcome check_unit(const std::string& unit, const machine::Layout& layout) {
     if (unit != own_unit()) return check_passes();  // a person or another manager starts it
     std::error_code error;
     if (std::filesystem::read_symlink("/etc/systemd/system/" + unit, error) == "/dev/null")
         return check_fails(
             unit + " is masked, so systemd will not start it again",
             {"run on that machine", agent::program_action({"sudo", "systemctl", "unmask", unit})});
-    if (is_wanted_at_boot(unit)) return check_passes();
+    if (const auto server = read_local_server(layout))
+        if (const auto data = layout.replica(server->self.replica) / "etcd";
+            disk::is_in_memory(data))
+            return check_fails(
+                data.string() + " is in memory, so a boot deletes etcd's data",
+                {"stop " + unit + " while the other members serve, and move the data to a disk"});
+    if (is_wanted_at_boot(unit)) return check_unit_files(unit);
     // Unlike `enable`, this works for a unit without an [Install] section.
     return check_fails(
         unit + " is not enabled, so it will not start after a boot",
@@ -72,9 +109,9 @@ CheckOutcome check_server_settings(const machine::Layout& layout, OwnersOptionsC
                                " is missing or damaged, so after a start this server would not "
                                "count for the majority of the servers",
                            {"restart Quorate on this server while the others serve"});
-    if (!*adopted) return check_unit("quorate.service");
-    if (auto next = options.run(**adopted); !has_passed(next)) return next;
-    return check_unit((*adopted)->start().unit);
+    if (!*adopted) return check_unit("quorate.service", layout);
+    if (auto unit = check_unit((*adopted)->start().unit, layout); !has_passed(unit)) return unit;
+    return options.run(**adopted);
 }
 
 }  // namespace

@@ -30,7 +30,7 @@ struct OwnersOptions : testing::Test {
         return outcome();
     }
 
-    TempDir folder;
+    test::TempDir folder;
     agent::OwnersStart start{"etcd.service",
                              {process::in_path("etcd").value()},
                              {"ETCD_SNAPSHOT_COUNT=5"},
@@ -62,6 +62,17 @@ TEST_F(OwnersOptions, AMissingFileFailsUnlessItIsOptional) {
     EXPECT_EQ(after("etcd.service.d/a.conf", "EnvironmentFile=-/none/a\n").truth, Truth::holds);
     EXPECT_THAT(after("etcd.service.d/b.conf", "EnvironmentFile=/none/b\n").what,
                 HasSubstr("/none/b is missing"));
+}
+
+TEST_F(OwnersOptions, AnAddressThatIsTakenOutIsUnknownUntilAStart) {
+    start.environment.emplace_back("ETCD_LISTEN_PEER_URLS=http://0.0.0.0:2380");
+    write("etcd.env", start.environment.back());
+    EXPECT_EQ(after("etcd.env", "").truth, Truth::unknown);
+}
+
+TEST_F(OwnersOptions, OfTheUnitOnlyItsCommandAndVariablesNeedAStart) {
+    EXPECT_EQ(after("etcd.service.d/a.conf", "Nice=-5\n").truth, Truth::holds);
+    EXPECT_EQ(after("etcd.service.d/a.conf", "Environment=ETCD_NAME=b\n").truth, Truth::unknown);
 }
 
 TEST_F(OwnersOptions, AConfigurationFileIsTriedToo) {

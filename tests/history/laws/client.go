@@ -62,8 +62,8 @@ func (c *Client) of(m *Machine) *etcd.Client {
 	reconnect := grpc.ConnectParams{MinConnectTimeout: 5 * time.Second,
 		Backoff: backoff.Config{BaseDelay: time.Second, Multiplier: 1.5, MaxDelay: 2 * time.Second}}
 	dialing := []grpc.DialOption{grpc.WithConnectParams(reconnect)}
-	// gRPC verifies the address that it dials, which the certificate of a pod lacks.
-	if _, inPods := c.site.platform.(*Namespace); inPods {
+	// gRPC verifies the address that it dials, and only servers renew their certificates for a new one.
+	if _, onServers := c.site.place.(Servers); !onServers {
 		dialing = append(dialing, grpc.WithAuthority(secure.ServerName))
 	}
 	fresh := must(etcd.New(etcd.Config{Endpoints: []string{"https://" + m.address() + ":2379"},

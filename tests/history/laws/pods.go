@@ -185,7 +185,7 @@ func (n *Namespace) quorate(verb string) string {
 
 var (
 	// The plugin prints these lines beside its problems.
-	otherFinding = regexp.MustCompile(`.*cannot resolve.*|unknown whether.*(?:\n .*)+|to start it again: (.*)`)
+	otherFinding = regexp.MustCompile(`.*cannot resolve.*|to start it again: (.*)`)
 	// Of the two ways on that an agent offers, the owner takes the one that keeps the data.
 	beginningFromStore = regexp.MustCompile(`helm upgrade [^;\n]*beginFrom\.store=[^;\s]+`)
 )

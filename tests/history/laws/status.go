@@ -4,6 +4,8 @@ package main
 
 import (
 	"errors"
+	"regexp"
+	"slices"
 	"strings"
 	"time"
 )
@@ -58,6 +60,8 @@ func (s *Status) headline() string { return strings.SplitN(s.text, "\n", 2)[0] }
 
 func (s *Status) isHealthy() bool { return strings.HasPrefix(s.text, "healthy") }
 
+var unknownClaim = regexp.MustCompile(`unknown whether.*(?:\n .*)+`)
+
 // withDetails takes an error of the command for its only problem.
 func (s *Status) withDetails() *Status {
 	*s = Status{on: s.on, text: s.text, askedAt: time.Now()}
@@ -65,6 +69,9 @@ func (s *Status) withDetails() *Status {
 	output, _ := s.on.run(statusTime, platform.quorate("status --output json")+" 2>/dev/null")
 	if platform.parseStatus(output, s) != nil {
 		s.Problems = []Problem{{NextStep: s.text}}
+	}
+	for _, lines := range unknownClaim.FindAllString(s.text, -1) {
+		s.Problems = slices.Insert(s.Problems, 0, Problem{What: lines})
 	}
 	if s.Parked != nil {
 		s.Problems = append(s.Problems, *s.Parked)

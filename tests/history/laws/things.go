@@ -101,7 +101,7 @@ var things []*Thing
 // Not an initializer, because some things use the round, which looks things up.
 func init() {
 	things = slices.Concat(ofDisks(), ofClocks(), ofNames(), ofFirewalls(), ofCertificates(), ofEtcdctl(),
-		ofPackages(), ofCopies(), ofDrains(), ofAutoscalers(), ofSidecars(), ofPods())
+		ofPackages(), ofCopies(), ofDrains(), ofAutoscalers(), ofSidecars(), ofLatentFaults(), ofPods())
 }
 
 func ofDisks() []*Thing {

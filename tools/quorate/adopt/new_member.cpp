@@ -4,6 +4,7 @@
 
 #include "adapters/base/password_file.hpp"
 #include "adapters/disk/examine.hpp"
+#include "adapters/disk/in_memory.hpp"
 #include "adapters/etcd/client.hpp"
 #include "adapters/etcd/errors.hpp"
 #include "adapters/etcd/url.hpp"
@@ -60,7 +61,7 @@ Result<void> check_has_no_data(const agent::OwnersEtcd& etcd) {
         return refused(
             "holds data of etcd; start the unit and run quorate adopt plan, or move the data away",
             data);
-    if (is_in_memory(data)) return refused("is in memory; name a data-dir on a disk", data);
+    if (disk::is_in_memory(data)) return refused("is in memory; name a data-dir on a disk", data);
     return check_wal_directory(etcd);
 }
 

@@ -1,7 +1,5 @@
 #include "tools/quorate/adopt/plan.hpp"
 
-#include <linux/magic.h>
-#include <sys/vfs.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -12,6 +10,7 @@
 #include "adapters/base/wording.hpp"
 #include "adapters/checkup/survey.hpp"
 #include "adapters/disk/examine.hpp"
+#include "adapters/disk/in_memory.hpp"
 #include "adapters/disk/member_log.hpp"
 #include "adapters/etcd/url.hpp"
 #include "adapters/places/server/adopting.hpp"
@@ -44,7 +43,7 @@ Result<void> check_cluster(const AdoptionPlan& plan, const backup::ServingMember
         plan.cluster.members[plan.self.value].listed.id,
         QUORATE_TRY(process::find_etcd(plan.etcd.start().command[0])).version,
         {},
-        is_in_memory(data),
+        disk::is_in_memory(data),
         etcd::count_v2_keys(*own.port, seconds(30))};
     if (input.v2_keys == 0U)
         input.v2_keys =
@@ -119,12 +118,6 @@ std::string writes_during(std::size_t members) {
 }
 
 }  // namespace
-
-bool is_in_memory(const std::filesystem::path& directory) {
-    struct statfs found {};
-    return ::statfs(directory.c_str(), &found) == 0 &&
-           (found.f_type == TMPFS_MAGIC || found.f_type == RAMFS_MAGIC);
-}
 
 std::optional<std::uint64_t> v2_keys_on_disk(const agent::OwnersEtcd& etcd, Version running) {
     if (running >= Version{3, 6, 0}) return 0;

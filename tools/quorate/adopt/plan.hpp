@@ -17,7 +17,6 @@ struct AdoptionPlan {
 };
 
 // The checks that a new member needs as well. Each refusal has its next step.
-bool is_in_memory(const std::filesystem::path& directory);
 Result<void> check_user_can_read(const agent::OwnersAccess& access);
 Result<void> check_server_directory(const machine::Layout& layout);
 Result<void> check_wal_directory(const agent::OwnersEtcd& etcd);

@@ -205,7 +205,7 @@ CheckOutcome check_zones(const std::vector<Pod>& pods, const Json& nodes) {
     std::map<std::string, std::vector<const Pod*>> in_zone;
     for (const Pod& pod : pods) {
         const Json* own = node_of(pod, nodes);
-        // An owner who has chosen the nodes may have chosen one zone.
+        // A required affinity may keep the pods in one zone on purpose.
         const Json& chosen =
             field(pod.object,
                   "/spec/affinity/nodeAffinity/requiredDuringSchedulingIgnoredDuringExecution");
