@@ -150,7 +150,16 @@ void Backup::take(const Request& request, const Reading& reading) {
         stop();
         return refresh();
     }
-    if (!reading.signing_key.empty()) signing_key_ = reading.signing_key;
+    if (!reading.signing_key.empty() && reading.signing_key != signing_key_) {
+        // The program reads its key once, and the other replicas trust only the present one.
+        if (!signing_key_.empty()) {
+            log_line_(
+                log::Level::warning,
+                "backup: has a new signing key; earlier backups are signed with " + signing_key_);
+            stop();
+        }
+        signing_key_ = reading.signing_key;
+    }
     if (reading.secrets) {
         fetched_at_ = clock::since_boot();
         has_secrets_ = has_secrets_ || reading.secrets->has_value();

@@ -91,6 +91,8 @@ CheckResult check_backup_runs(const BackupReport& backup) {
     } else if (needs_attention(backup.health)) {
         result.truth = Truth::fails;
         result.what = "the backup has a problem";
+    } else if (!backup.progress.trouble.empty()) {
+        result.what = "the backup has just failed, and tries again: " + backup.progress.trouble;
     } else {
         result.truth = Truth::holds;
     }
@@ -172,6 +174,26 @@ void name_closed_peer_ports(ClusterStatus& status, const std::vector<CheckResult
     }
 }
 
+// etcd keeps a TLS connection to a peer whose address is gone, and opens no new one for minutes.
+void name_dead_peer_connections(ClusterStatus& status, const std::vector<CheckResult>& results) {
+    const auto has_connected = [](const CheckResult& one) {
+        return one.check == Check::peer_port && one.truth == Truth::holds &&
+               one.age <= age_of_a_cause_max;
+    };
+    const auto answers = [](const MemberReport& one) { return one.raft_index != LogIndex{}; };
+    const auto members = std::ssize(status.members);
+    if (!status.quorum_lost || members < 2 || !status.other_members.empty() ||
+        !std::ranges::all_of(status.members, answers) ||
+        std::ranges::count_if(results, has_connected) < members * (members - 1))
+        return;
+    for (Finding& one : status.problems)
+        if (one.topic == Topic::outage && one.next_step.is(ActionKind::show_log))
+            one.next_step.advice =
+                "new connections between all members work, so etcd may hold dead ones, as after a "
+                "change of addresses; restart the replicas, which loses no write. If that does not "
+                "help";
+}
+
 }  // namespace
 
 void add_claims(ClusterStatus& status, const std::vector<CheckResult>& outside) {
@@ -201,6 +223,7 @@ void add_claims(ClusterStatus& status, const std::vector<CheckResult>& outside) 
     for (Finding& risk : risks_in(status.claims))
         add_risk(status, std::move(risk));
     name_closed_peer_ports(status, facts.results);
+    name_dead_peer_connections(status, facts.results);
 }
 
 const ClaimVerdict* verdict_on(HealthClaim claim, const ClusterStatus& status) {

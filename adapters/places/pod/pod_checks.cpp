@@ -48,6 +48,13 @@ CheckOutcome PodChecks::volume_claim() {
     const kube::Resource claim{"v1", "persistentvolumeclaims", pod_.names.space, placed->claim};
     const auto answer = client_->get(claim, kube::Read::quorum, check_call_deadline);
     if (!answer) return check_is_unknown(answer.error());
+    // A token is bound to the uid of its account, and the kubelet renews it only once an hour.
+    if (answer->status == 401)
+        return check_fails("the API server rejects its token",
+                           {"once its ServiceAccount exists, give the pods new tokens",
+                            agent::program_action({"kubectl", "rollout", "restart",
+                                                   "statefulset/" + pod_.names.statefulset,
+                                                   "--namespace", pod_.names.space})});
     if (!answer->ok() && answer->status != 404)
         return check_is_unknown(kube::failure_of(*answer, claim));
     if (answer->ok() && field(answer->body, "/metadata/deletionTimestamp").is_null())

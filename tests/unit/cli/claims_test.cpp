@@ -107,6 +107,12 @@ TEST_F(Claims, NeedEachResultFromOutsideOnceThereIsOne) {
     EXPECT_EQ(verdict_on(HealthClaim::starts_again, merged)->truth, Truth::unknown);
 }
 
+TEST_F(Claims, OfABackupThatHasJustFailedAreUnknown) {
+    back_up();
+    agents[1].backup.progress.trouble = "Permission denied";
+    EXPECT_EQ(truth(HealthClaim::restorable), Truth::unknown);
+}
+
 TEST_F(Claims, AreNotProvenByOneAgentForAnother) {
     for (CheckResult one : std::exchange(agents[2].evidence.results, {}))
         agents[0].evidence.results.push_back(one);
