@@ -304,6 +304,8 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: quorate-0.1.0
     app.kubernetes.io/component: agent
+  annotations:
+    quorate/client-service: q
 spec:
   replicas: 1
   serviceName: q-headless

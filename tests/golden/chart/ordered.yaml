@@ -420,6 +420,7 @@ metadata:
     app.kubernetes.io/component: agent
     team: db
   annotations:
+    quorate/client-service: q
     team: db
 spec:
   replicas: 3
@@ -612,7 +613,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: q-r070f52466
+  name: q-r5e10efd15
   namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate
