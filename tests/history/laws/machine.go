@@ -137,7 +137,18 @@ func (m *Machine) groups() (groups []string) {
 	return groups
 }
 
-func (m *Machine) boot() {
+func (m *Machine) boot() { bootTogether([]*Machine{m}) }
+
+func bootTogether(machines []*Machine) {
+	for _, m := range machines {
+		m.powerOn()
+	}
+	for _, m := range machines {
+		m.awaitBoot()
+	}
+}
+
+func (m *Machine) powerOn() {
 	for _, point := range slices.Concat([]string{"/usr", "/etc", storeDir}, m.disks) {
 		if !m.missing[point] {
 			m.mount(point)
@@ -155,14 +166,17 @@ func (m *Machine) boot() {
 		"--network-namespace-path=/run/netns/"+m.name, "--", "--unit=multi-user.target")
 	m.container.Stdout, m.container.Stderr = console, console
 	check(m.container.Start())
-	hasBooted := eventually(commandTime, 400*time.Millisecond, func() bool {
+}
+
+func (m *Machine) awaitBoot() {
+	hasBooted := eventually(commandTime, 200*time.Millisecond, func() bool {
 		found, _ := exec.Command("pgrep", "--exact", "systemd", "--parent",
 			fmt.Sprint(m.container.Process.Pid)).Output()
 		m.init, _ = strconv.Atoi(strings.TrimSpace(string(found)))
 		return m.init != 0 && m.do("systemctl is-active basic.target") == nil
 	})
 	if !hasBooted {
-		panic(m.name + " does not boot: " + string(must(os.ReadFile(console.Name()))))
+		panic(m.name + " does not boot: " + string(must(os.ReadFile(m.dir+".console"))))
 	}
 }
 

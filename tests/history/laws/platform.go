@@ -58,11 +58,7 @@ func siteFor(options Options, place string) *Site {
 // Containers are the machines of servers and of adopted members.
 type Containers struct{ *Site }
 
-func (c Containers) start(*Round) {
-	for _, m := range c.named("abc") {
-		m.boot()
-	}
-}
+func (c Containers) start(*Round) { bootTogether(c.named("abc")) }
 
 func (c Containers) keepLogs(dir string) {
 	for _, m := range c.running() {
@@ -116,9 +112,7 @@ func (Containers) dialService() error { return nil }
 func (Containers) whileOff(_ *Round, machines []*Machine, meanwhile func()) {
 	cutPower(machines...)
 	meanwhile()
-	for _, m := range machines {
-		m.boot()
-	}
+	bootTogether(machines)
 }
 
 func (Containers) whileCut(_ *Round, m *Machine, meanwhile func()) {

@@ -71,7 +71,7 @@ func (r *Round) checkHealthy(s *Status) {
 	}
 	// A claim that covers the last writes is the one that is most likely to be wrong.
 	until, isClaimed := s.backedUpUntil()
-	eventually(r.options.notice, 2*time.Second, func() bool {
+	eventually(r.options.notice, pollPeriod, func() bool {
 		if !until.After(newest) {
 			until, isClaimed = s.withDetails().backedUpUntil()
 		}

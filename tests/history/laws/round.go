@@ -15,7 +15,7 @@ import (
 	"time"
 )
 
-const pollPeriod = 4 * time.Second
+const pollPeriod = time.Second
 
 // The promises that a round can find broken.
 const (
@@ -185,7 +185,7 @@ func (r *Round) beforeLoss() (resume func()) {
 	}
 	r.client.turn.Lock()
 	last := r.client.lastWrite()
-	isStored := r.lastStored.Equal(last) || eventually(time.Minute, 2*time.Second, func() bool {
+	isStored := r.lastStored.Equal(last) || eventually(time.Minute, pollPeriod, func() bool {
 		return slices.ContainsFunc(r.site.platform.terminals(), func(m *Machine) bool {
 			until, _ := (&Status{on: m}).withDetails().backedUpUntil()
 			return until.After(last)
