@@ -4,6 +4,7 @@
 #include <array>
 #include <csignal>
 #include <nlohmann/json.hpp>
+#include <sstream>
 #include <string_view>
 
 #include "adapters/json/ordered_reader.hpp"
@@ -185,6 +186,16 @@ std::string words_of(const std::string& line) {
 ChildExit classify(const Ending& ending, const std::vector<std::string>& last_lines) {
     const Match found = find_class(ending, last_lines);
     return ChildExit{found.exit_class, ending.status, ending.signal, words_of(found.line)};
+}
+
+std::string complaint_in(const std::string& output) {
+    std::istringstream lines(output);
+    for (std::string line; std::getline(lines, line);) {
+        const ChildExit exit = classify({.status = 1}, {line});
+        if (exit.exit_class == ExitClass::bad_arguments || line.starts_with("panic: "))
+            return exit.last_line;
+    }
+    return std::string();
 }
 
 }  // namespace quorate::process

@@ -21,4 +21,7 @@ struct Ending {
 
 ChildExit classify(const Ending& ending, const std::vector<std::string>& last_lines);
 
+// The line with which an etcd has refused its options; empty: there is none in this output.
+std::string complaint_in(const std::string& output);
+
 }  // namespace quorate::process

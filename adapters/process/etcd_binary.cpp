@@ -114,13 +114,7 @@ Result<std::string> complaint_about(const EtcdBinary& etcd, const std::vector<st
     words.emplace_back("--data-dir=/dev/null/none");
     words.insert(words.end(), extra.begin(), extra.end());
     const auto output = QUORATE_TRY(output_of(etcd.path, std::move(words)));
-    std::istringstream lines(output);
-    for (std::string line; std::getline(lines, line);) {
-        const ChildExit exit = classify({.status = 1}, {line});
-        if (exit.exit_class == ExitClass::bad_arguments || line.starts_with("panic: "))
-            return exit.last_line;
-    }
-    return std::string();
+    return complaint_in(output);
 }
 
 Result<void> try_arguments(const EtcdBinary& etcd, const std::vector<std::string>& extra) {

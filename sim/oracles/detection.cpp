@@ -83,8 +83,8 @@ void Detection::look_at_alarm(std::uint8_t o) {
 }
 
 // The replica's own agent compares the volume with the record and with what other agents remember.
-// If the reason to park seems gone, the agent examines
-// the volume again before it parks again (R26). That takes time; claiming the volume does not.
+// If the reason to park seems gone, the agent examines the volume again before it parks again
+// (R26). That takes time; claiming the volume does not.
 void Detection::look_at_volume(std::uint8_t o) {
     const Agent& agent = *world_.agents[o];
     // While a restore keeps etcd stopped, the volume is neither judged nor used.

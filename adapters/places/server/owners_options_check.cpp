@@ -1,7 +1,6 @@
 #include "adapters/places/server/owners_options_check.hpp"
 
 #include <algorithm>
-#include <sstream>
 
 #include "adapters/base/files.hpp"
 #include "adapters/base/spawn.hpp"
@@ -67,12 +66,7 @@ Result<std::string> complaint_of(const agent::OwnersEtcd& etcd,
         {.command = launch.arguments, .variables = launch.environment, .inherits_variables = false},
         seconds(20));
     if (!output || output->empty()) return unavailable("could not try its new options", program);
-    std::istringstream lines(*output);
-    for (std::string line; std::getline(lines, line);)
-        if (const ChildExit exit = process::classify({.status = 1}, {line});
-            exit.exit_class == ExitClass::bad_arguments || line.starts_with("panic: "))
-            return exit.last_line;
-    return std::string();
+    return process::complaint_in(*output);
 }
 
 CheckOutcome try_options(const agent::OwnersEtcd& running, agent::OwnersStart start,

@@ -62,19 +62,13 @@ Result<Json> list_of(const Cluster& cluster) {
     return tl::unexpected(last);
 }
 
-Result<std::optional<ClusterRecord>> record_of(const Cluster& cluster) {
-    const kube::Names names{cluster.name(), cluster.space()};
-    auto object = QUORATE_TRY(cluster.get({"configmap", kube::record_of(names).name}));
-    return kube::record_in(object, names);
-}
-
 struct MembersArguments : CommonArguments {
     OutputFormat format;
 };
 
 Result<void> members(const MembersArguments& arguments) {
     const auto cluster = QUORATE_TRY(Cluster::find(arguments));
-    const auto record = QUORATE_TRY(from_cluster(record_of(cluster)));
+    const auto record = QUORATE_TRY(from_cluster(cluster.record()));
     const auto list = list_of(cluster);
     const Roster roster = roster_of(cluster.name(), list ? *list : Json(), *record);
     if (!printed(arguments.format, json_of(roster)))

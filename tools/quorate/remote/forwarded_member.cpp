@@ -48,15 +48,11 @@ Result<void> write_signing_key(const Cluster& cluster, const std::filesystem::pa
 
 // etcd itself knows neither the lineage nor the name of its cluster.
 Result<void> name_origin(const Cluster& cluster, backup::Origin& origin) {
-    const kube::Names names{cluster.name(), cluster.space()};
-    const auto object = cluster.get({"configmap", kube::record_of(names).name});
-    if (!object) return tl::unexpected(object.error());
-    const auto record = kube::record_in(*object, names);
-    if (!record) return tl::unexpected(record.error());
-    origin.name = names.space + "/" + names.statefulset;
-    if (!*record || (*record)->cluster_id != origin.etcd_cluster) return {};
-    origin.lineage = (*record)->lineage;
-    origin.epoch = (*record)->epoch;
+    const auto record = QUORATE_TRY(cluster.record());
+    origin.name = cluster.space() + "/" + cluster.name();
+    if (!record || record->cluster_id != origin.etcd_cluster) return {};
+    origin.lineage = record->lineage;
+    origin.epoch = record->epoch;
     return {};
 }
 
