@@ -24,7 +24,8 @@ core_rules = static_library('core_rules',
   'rules/pod_adoption.cpp', 'rules/membership_repair.cpp', 'rules/former_data.cpp',
   include_directories: root, link_with: core_facts,
   override_options: in_eights, dependencies: pure)
-core_claims = static_library('core_claims', 'rules/claims.cpp', 'rules/backup/read_back.cpp',
+core_claims = static_library('core_claims', 'rules/claims.cpp', 'rules/placement.cpp',
+  'rules/backup/read_back.cpp',
   include_directories: root, link_with: core_base, dependencies: pure)
 core_checkup = static_library('core_checkup', 'rules/checkup/checkup.cpp', 'rules/checkup/adoptable.cpp',
   include_directories: root, link_with: core_rules, dependencies: pure)

@@ -120,15 +120,16 @@ class Inquiry {
             return {"the quota requires resource requests or limits; make this change" +
                         kept_in_values(values),
                     agent::program_action(to_set(values))};
-        if (mentions(message, "exceeded quota"))
+        const PodRefusal refusal = pod_refusal_in(message);
+        if (refusal == PodRefusal::quota)
             return {"raise the namespace's quota, or lower " + sizes, describe("resourcequota")};
-        if (mentions(message, " usage per "))
+        if (refusal == PodRefusal::limit_range)
             return {"fit " + sizes + " into the namespace's LimitRange", describe("limitrange")};
-        if (mentions(message, "failed calling webhook"))
+        if (refusal == PodRefusal::webhook)
             return {"repair that webhook, or let it leave this namespace out"};
-        if (mentions(message, "error looking up service account"))
+        if (refusal == PodRefusal::service_account)
             return {"create it again: repeat your last helm upgrade"};
-        return {mentions(message, "PodSecurity") || mentions(message, "security context")
+        return {refusal == PodRefusal::security
                     ? "change controlPlane.statefulSet.security to meet this policy"
                     : "change the Helm values, or the policy named in this message",
                 agent::program_action(by_kubectl({"describe", "statefulset", cluster_.name()}))};
@@ -381,6 +382,16 @@ void add_causes(const Cluster& cluster, Picture& picture) {
             answers ? "the agent is running again" : "waits for Kubernetes to run the pod";
         picture.status.problems.push_back(std::move(*cause));
     }
+}
+
+PodRefusal pod_refusal_in(const std::string& message) {
+    if (mentions(message, "exceeded quota")) return PodRefusal::quota;
+    if (mentions(message, " usage per ")) return PodRefusal::limit_range;
+    if (mentions(message, "failed calling webhook")) return PodRefusal::webhook;
+    if (mentions(message, "error looking up service account")) return PodRefusal::service_account;
+    if (mentions(message, "PodSecurity") || mentions(message, "security context"))
+        return PodRefusal::security;
+    return PodRefusal::other;
 }
 
 NextStep step_for_refused_pod(const Cluster& cluster, const std::string& message) {

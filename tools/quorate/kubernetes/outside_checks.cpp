@@ -2,20 +2,16 @@
 
 #include <algorithm>
 #include <future>
-#include <map>
-#include <set>
 
 #include "adapters/json/field.hpp"
 #include "adapters/json/text.hpp"
-#include "core/rules/quorum.hpp"
+#include "core/rules/placement.hpp"
 #include "tools/quorate/kubernetes/causes.hpp"
 
 namespace quorate::cli::kubectl {
 namespace {
 
 constexpr const char* zone_label = "/metadata/labels/topology.kubernetes.io~1zone";
-// With fewer, one zone must hold half of the voters.
-constexpr std::size_t zones_for_a_spare = 3;
 
 struct ObjectName {
     std::string kind;  // as in the object
@@ -126,7 +122,7 @@ CheckOutcome check_admission(const Cluster& cluster) {
     if (at == std::string::npos) return check_is_unknown(created.error());
     const std::string message = created.error().what.substr(at + preamble.size());
     // The quota is asked last, and a pod that replaces another one gets its share.
-    if (message.find("exceeded quota") != message.npos) return check_passes();
+    if (pod_refusal_in(message) == PodRefusal::quota) return check_passes();
     return check_fails("Kubernetes would refuse a new pod: " + message,
                        step_for_refused_pod(cluster, message));
 }
@@ -138,31 +134,39 @@ Result<Json> read_nodes(const Cluster& cluster) {
     return tl::unexpected(nodes.error());
 }
 
-const Json* node_of(const Pod& pod, const Json& nodes) {
-    return find_object(nodes, {"Node", text_field(pod.object, "/spec/nodeName")});
+NodeLabels labels_in(const Json& object) {
+    NodeLabels labels;
+    for (const auto& [name, value] : object.items())
+        labels[name] = plain_text(value);
+    return labels;
 }
 
-bool tolerates(const Pod& pod, const Json& taint) {
-    const auto fits = [&](const Json& toleration) {
-        const auto allows = [&](const char* part) {
-            const std::string given = text_field(toleration, part);
-            return given.empty() || given == text_field(taint, part);
-        };
-        return allows("/key") && allows("/effect") && allows("/value");
-    };
-    const Json& tolerations = field(pod.object, "/spec/tolerations");
-    return text_field(taint, "/effect") == "PreferNoSchedule" ||
-           std::any_of(tolerations.begin(), tolerations.end(), fits);
+std::vector<Taint> taints_in(const Json& list) {
+    std::vector<Taint> taints;
+    for (const Json& one : list)
+        if (const std::string effect = text_field(one, "/effect"); effect != "PreferNoSchedule")
+            taints.push_back({text_field(one, "/key"), text_field(one, "/value"), effect});
+    return taints;
 }
 
-bool is_cordoned(const Json& node) { return field(node, "/spec/unschedulable") == true; }
-
-// By selector and taints; a node that is not ready has a taint. Room and affinities are not
-// weighed.
-bool could_run(const Pod& pod, const Json& node) {
-    for (const Json& taint : field(node, "/spec/taints"))
-        if (!tolerates(pod, taint)) return false;
-    return !is_cordoned(node) && has_labels(node, field(pod.object, "/spec/nodeSelector"));
+Placement placement_of(const std::vector<Pod>& pods, const Json& nodes) {
+    constexpr const char* required_affinity =
+        "/spec/affinity/nodeAffinity/requiredDuringSchedulingIgnoredDuringExecution";
+    Placement placement;
+    for (const Pod& pod : pods)
+        placement.pods.push_back(
+            {.name = pod.name,
+             .node = text_field(pod.object, "/spec/nodeName"),
+             .selector = labels_in(field(pod.object, "/spec/nodeSelector")),
+             .tolerations = taints_in(field(pod.object, "/spec/tolerations")),
+             .has_required_affinity = !field(pod.object, required_affinity).is_null()});
+    for (const Json& node : nodes)
+        placement.nodes.push_back({.name = text_field(node, "/metadata/name"),
+                                   .zone = text_field(node, zone_label),
+                                   .is_cordoned = field(node, "/spec/unschedulable") == true,
+                                   .labels = labels_in(field(node, "/metadata/labels")),
+                                   .taints = taints_in(field(node, "/spec/taints"))});
+    return placement;
 }
 
 }  // namespace
@@ -182,50 +186,22 @@ CheckOutcome check_client_service(const Json& statefulset, const Json& objects) 
 }
 
 CheckOutcome check_cordons(const std::vector<Pod>& pods, const Json& nodes) {
-    std::set<const Json*> taken;
-    for (const Pod& pod : pods)
-        taken.insert(node_of(pod, nodes));
-    for (const Pod& pod : pods) {
-        const Json* own = node_of(pod, nodes);
-        if (own == nullptr || !is_cordoned(*own)) continue;
-        const auto free = std::find_if(nodes.begin(), nodes.end(), [&](const Json& node) {
-            return !taken.contains(&node) && could_run(pod, node);
-        });
-        const std::string name = text_field(*own, "/metadata/name");
-        if (free == nodes.end())
-            return check_fails("the node " + name + " is cordoned, so a new " + pod.name +
-                                   " would find no node, or share one with another member",
-                               {"add a node, or uncordon " + name});
-        taken.insert(&*free);
-    }
-    return check_passes();
+    const auto pod = pod_without_free_node(placement_of(pods, nodes));
+    if (!pod) return check_passes();
+    return check_fails("the node " + pod->node + " is cordoned, so a new " + pod->name +
+                           " would find no node, or share one with another member",
+                       {"add a node, or uncordon " + pod->node});
 }
 
 CheckOutcome check_zones(const std::vector<Pod>& pods, const Json& nodes) {
-    std::map<std::string, std::vector<const Pod*>> in_zone;
-    for (const Pod& pod : pods) {
-        const Json* own = node_of(pod, nodes);
-        // A required affinity may keep the pods in one zone on purpose.
-        const Json& chosen =
-            field(pod.object,
-                  "/spec/affinity/nodeAffinity/requiredDuringSchedulingIgnoredDuringExecution");
-        if (own == nullptr || !chosen.is_null()) return check_does_not_apply();
-        in_zone[text_field(*own, zone_label)].push_back(&pod);
-        for (const Json& node : nodes)
-            if (could_run(pod, node)) in_zone.try_emplace(text_field(node, zone_label));
-    }
-    in_zone.erase("");
-    if (std::min(in_zone.size(), pods.size()) < zones_for_a_spare) return check_does_not_apply();
-    const auto [emptiest, fullest] =
-        std::ranges::minmax_element(in_zone, {}, [](const auto& one) { return one.second.size(); });
-    const std::size_t together = fullest->second.size();
-    if (pods.size() - together >= quorum(pods.size()) || together <= emptiest->second.size() + 1)
-        return check_passes();
-    return check_fails(std::to_string(together) + " of " + std::to_string(pods.size()) +
-                           " pods run in the zone " + fullest->first +
-                           ", so the quorum fails with that zone",
-                       {"see that " + emptiest->first + " has room, then delete the pod " +
-                        fullest->second.back()->name +
+    const auto spread = zone_spread_of(placement_of(pods, nodes));
+    if (!spread) return check_does_not_apply();
+    if (!spread->is_at_risk) return check_passes();
+    return check_fails(std::to_string(spread->pods_in_fullest.size()) + " of " +
+                           std::to_string(pods.size()) + " pods run in the zone " +
+                           spread->fullest + ", so the quorum fails with that zone",
+                       {"see that " + spread->emptiest + " has room, then delete the pod " +
+                        spread->pods_in_fullest.back() +
                         " while the others serve; if its volume cannot leave its zone, delete its "
                         "PersistentVolumeClaim with it"});
 }
