@@ -60,6 +60,7 @@ struct Backup::Request {
     bool is_stopped = false;  // the backup program; its report is then from an earlier run
     bool fetches_secrets = false;
     bool reads_signing_key = false;
+    bool creates_signing_key = false;
 };
 
 struct Backup::Reading {
@@ -96,11 +97,16 @@ void Backup::leave(std::function<void()> then) {
 void Backup::refresh() {
     // A volume that hangs must not take more than one of the workers.
     if (std::exchange(is_reading_, true)) return;
-    const bool in_trouble = !has_secrets_ || failing_since_.has_value();
+    const bool in_trouble = !has_secrets_ || awaits_signing_key() || failing_since_.has_value();
     const Span period = in_trouble ? secrets_period_in_trouble : secrets_period;
     const bool is_due = !fetched_at_ || clock::since_boot() >= *fetched_at_ + period;
-    const Request request{settings_, is_responsible(), phase_ == ProgramPhase::stopped, is_due,
-                          is_due || signing_key_.empty()};
+    const Request request{
+        settings_,
+        is_responsible(),
+        phase_ == ProgramPhase::stopped,
+        is_due,
+        is_due || signing_key_.empty(),
+        is_responsible() && awaits_signing_key() && (is_due || secrets_trouble_.empty())};
     tasks_.run([this, request] {
         return std::function<void()>([this, request, reading = read(spec_, request)] {
             take(request, reading);
@@ -115,6 +121,8 @@ Backup::Reading Backup::read(const BackupSpec& spec, const Request& request) {
     const BackupSettings& settings = *request.settings;
     if (request.fetches_secrets)
         reading.secrets = spec.fetch_secrets ? spec.fetch_secrets(settings) : Result<void>();
+    if (request.creates_signing_key)
+        if (auto created = spec.create_signing_key(); !created) reading.secrets = created;
     if (request.reads_signing_key)
         reading.signing_key = pki::public_signing_key(spec.signing_key).value_or("");
     reading.variables = store_variables(settings, spec.credentials);
@@ -172,7 +180,7 @@ void Backup::take(const Request& request, const Reading& reading) {
     if (!is_responsible()) return;
     if (!request.is_responsible) return refresh();
     if (!responsible_since_) responsible_since_ = clock::since_boot();
-    if (!has_secrets_ && !runs_elsewhere())
+    if ((!has_secrets_ || awaits_signing_key()) && !runs_elsewhere())
         return note_progress(with_trouble({}, secrets_trouble_));
     if (!reading.report)
         return note_progress(
@@ -305,7 +313,8 @@ std::optional<Revision> Backup::read_up_to() const {
 }
 
 std::optional<Backup::Access> Backup::access() const {
-    if (!settings_ || !settings_->enabled || !has_secrets_ || !store_variables_)
+    if (!settings_ || !settings_->enabled || !has_secrets_ || awaits_signing_key() ||
+        !store_variables_)
         return std::nullopt;
     return Access{settings_->store, settings_->continuous, runs_elsewhere(), signing_key_,
                   follow_environment(spec_, *store_variables_)};

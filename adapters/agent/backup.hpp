@@ -72,6 +72,7 @@ class Backup {
     void list_store();
     void listing_exited(const ChildExit& exit);
     void answer(std::variant<Done, Refused, Unknown> outcome, CommandResult result = Nothing{});
+    bool awaits_signing_key() const { return spec_.create_signing_key && signing_key_.empty(); }
     bool is_responsible() const { return wanted_ && settings_ && settings_->enabled; }
     bool runs_elsewhere() const { return !settings_->pod.empty() && !spec_.is_backup_pod; }
     Finding problem_of(BackupHealth health) const;

@@ -32,6 +32,9 @@ struct BackupSpec {
     // Brings the credentials and the signing key up to date; the program starts only after it has
     // succeeded. Called on a worker thread, about once a minute. Not set: they are always in place.
     std::function<Result<void>(const BackupSettings&)> fetch_secrets = {};
+    // Called on a worker thread if there is still no signing key, and only by the agent that runs
+    // the backup: a new replica must not replace the key that the others have.
+    std::function<Result<void>()> create_signing_key = {};
     bool is_backup_pod = false;  // this process runs in the pod that BackupSettings::pod names
     // For the next step of a problem: how a person changes the settings, and a command that shows
     // the details.

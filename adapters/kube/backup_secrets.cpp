@@ -22,12 +22,14 @@ std::map<std::string, std::string> decoded_data(const Json& secret) {
 }  // namespace
 
 Result<void> ensure_backup_key(const Client& client, const Names& names,
-                               const std::filesystem::path& file, Span deadline) {
+                               const std::filesystem::path& file, MissingKey missing,
+                               Span deadline) {
     const Resource resource{"v1", "secrets", names.space, names.statefulset + "-backup-key"};
     // A file that is damaged is replaced like a missing one.
     const pki::SigningKey own = pki::read_signing_key(file).value_or(pki::SigningKey());
     auto answer = client.get(resource, Read::quorum, deadline);
     if (answer && answer->status == 404) {
+        if (own.pem.empty() && missing == MissingKey::leave) return {};
         const auto key =
             QUORATE_TRY(own.pem.empty() ? pki::new_signing_key() : Result<pki::SigningKey>(own));
         const Json secret =

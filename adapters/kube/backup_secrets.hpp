@@ -13,11 +13,14 @@
 
 namespace quorate::kube {
 
-// Makes `file` hold the key of the Secret. The first agent creates the Secret, with the key of
-// `file` if there is one, so a deleted Secret comes back. Without an answer of the API server, an
-// existing file is enough.
+// What an agent does if it has no key and the Secret is missing. Other agents may still have one.
+enum class MissingKey { leave, generate };
+
+// Makes `file` hold the key of the Secret. A deleted Secret comes back with the key of `file`.
+// Without an answer of the API server, an existing file is enough.
 Result<void> ensure_backup_key(const Client& client, const Names& names,
-                               const std::filesystem::path& file, Span deadline);
+                               const std::filesystem::path& file, MissingKey missing,
+                               Span deadline);
 
 // The decoded data of a Secret in the namespace. Refused: there is none.
 Result<std::map<std::string, std::string>> read_secret(const Client& client, const Names& names,

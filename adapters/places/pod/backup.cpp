@@ -76,9 +76,14 @@ agent::BackupSpec backup_spec_of(const std::filesystem::path& config,
                                  std::shared_ptr<const kube::Client> client,
                                  const kube::Names& names, const std::string& pod) {
     agent::BackupSpec backup = backup_of_any_pod(config);
+    backup.create_signing_key = [client, names, key = backup.signing_key] {
+        return kube::ensure_backup_key(*client, names, key, kube::MissingKey::generate,
+                                       backup_secret_deadline);
+    };
     backup.fetch_secrets = [api = std::move(client), names, key = backup.signing_key](
                                const agent::BackupSettings& settings) -> Result<void> {
-        QUORATE_TRY(kube::ensure_backup_key(*api, names, key, backup_secret_deadline));
+        QUORATE_TRY(kube::ensure_backup_key(*api, names, key, kube::MissingKey::leave,
+                                            backup_secret_deadline));
         return settings.pod.empty() ? fetch_credentials(*api, names, settings)
                                     : keep_backup_pod_certificate(*api, names);
     };
