@@ -8,6 +8,7 @@
 #include "adapters/json/field.hpp"
 #include "adapters/json/reader.hpp"
 #include "adapters/json/text.hpp"
+#include "core/rules/backup/choice.hpp"
 
 template <>
 struct quorate::JsonFields<quorate::VerifiedBackup> {
@@ -16,6 +17,8 @@ struct quorate::JsonFields<quorate::VerifiedBackup> {
         field("revision", x.revision);
         field("complete_at_us", x.complete_at);
         field("newest_snapshot", x.newest_snapshot);
+        field("left_snapshot", x.left_snapshot);
+        field("present_snapshot", x.present_snapshot);
     }
 };
 
@@ -30,6 +33,24 @@ struct quorate::JsonFields<quorate::backup::ReadBackRequest> {
 };
 
 namespace quorate::backup {
+namespace {
+
+// By the rule with which a restore would choose.
+void note_two_histories(const Listed& listed, const ReadBackRequest& request,
+                        VerifiedBackup& found) {
+    const std::vector<StoredBackup> stored = stored_backups(listed);
+    BackupRequest own{.cluster = request.lineage.value};
+    if (!request.signer.empty()) own.signers = {request.signer};
+    const auto past = choose_past(stored, own);
+    const auto* open = std::get_if<Undecided>(&past);
+    if (open == nullptr || open->why != Undecided::Why::went_back) return;
+    // A restore or a rebuild since then was a person's choice between the two.
+    if (stored[open->candidates.back()].owner.epoch != request.epoch) return;
+    found.left_snapshot = stored[open->candidates.front()].snapshot;
+    found.present_snapshot = stored[open->candidates.back()].snapshot;
+}
+
+}  // namespace
 
 Result<VerifiedBackup> read_back(store::ObjectStore& store, const ReadBackRequest& request) {
     const Listed listed = QUORATE_TRY(list_snapshots(store));
@@ -57,6 +78,7 @@ Result<VerifiedBackup> read_back(store::ObjectStore& store, const ReadBackReques
             return tl::unexpected(damage);
     if (best == nullptr && !listed.damaged.empty()) return tl::unexpected(listed.damaged.back());
     if (best == nullptr) return found;
+    note_two_histories(listed, request, found);
     const bool is_known = found.snapshot == request.before.snapshot;
     if (!is_known) QUORATE_TRY(verify_stored(store, *best));
     const std::size_t first = pieces.size() - std::min(pieces.size(), pieces_read_back_max);

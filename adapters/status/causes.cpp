@@ -253,4 +253,15 @@ CheckOutcome backup_is_not_shared(const std::string& store, const VerifiedBackup
          "that all reach, such as s3://bucket/prefix"});
 }
 
+CheckOutcome backup_is_ahead(const std::string& store, const VerifiedBackup& seen) {
+    return check_fails(
+        "the cluster went back to an earlier state and has gone on from there; " + store +
+            " has acknowledged writes that it lacks",
+        {"restore one of the two histories. To keep the present one, give --snapshot " +
+             seen.present_snapshot +
+             " instead. To get the lost writes back, and give up those made since",
+         StepAction{.kind = ActionKind::plan_restore,
+                    .arguments = {as_word(store), "--snapshot", as_word(seen.left_snapshot)}}});
+}
+
 }  // namespace quorate::agent::causes

@@ -116,6 +116,10 @@ void compare_with_writer(std::vector<CheckResult>& results, const ClusterStatus&
             result.what = outcome.what;
             result.next_step = outcome.next_step;
         }
+        if (result.next_step.is(ActionKind::plan_restore)) {
+            ShellWords& source = result.next_step.action->arguments;
+            if (backup.encrypted) source.insert(source.end(), {"--identity", "PRIVATE-KEY-FILE"});
+        }
         // A store that the writer cannot use is a problem already.
         if (backup.running && needs_attention(backup.health)) result.next_step = NextStep();
     }
@@ -150,6 +154,12 @@ void add_risk(ClusterStatus& status, Finding risk) {
         std::erase_if(problems, [&](const Finding& one) {
             return one.next_step.action && one.next_step.action->member == action->member;
         });
+    }
+    // Each reader finds the same two histories in the store.
+    if (risk.next_step.is(ActionKind::plan_restore)) {
+        risk.replica.reset();
+        std::erase_if(problems,
+                      [&](const Finding& one) { return one.next_step == risk.next_step; });
     }
     const auto is_graver = [](const Finding& one) { return one.topic > Topic::risk; };
     problems.insert(std::ranges::find_if(problems, is_graver), std::move(risk));

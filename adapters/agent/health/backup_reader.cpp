@@ -72,6 +72,8 @@ CheckOutcome BackupReader::read(const Subject& subject, const std::stop_token& s
         case ReadBack::absent:
         case ReadBack::behind:
             return causes::backup_is_not_shared(store, *found);
+        case ReadBack::ahead:
+            return causes::backup_is_ahead(store, *found);
         case ReadBack::current:
             break;
     }

@@ -36,6 +36,7 @@ std::optional<Instant> was_complete_at(const RevisionHistory& history, Revision 
 ReadBack judge_read_back(const ReadBackFacts& facts, const RevisionHistory& history) {
     const Span lag_max = facts.continuous ? continuous_backup_lag_max : scheduled_backup_lag_max;
     const bool is_due = facts.read_at > facts.expected_since + lag_max;
+    if (!facts.read.left_snapshot.empty()) return ReadBack::ahead;
     if (facts.read.snapshot.empty()) return is_due ? ReadBack::absent : ReadBack::not_yet;
     const auto lacked =
         std::ranges::upper_bound(history, facts.read.revision, {}, &SeenRevision::revision);

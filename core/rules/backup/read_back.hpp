@@ -19,6 +19,10 @@ struct VerifiedBackup {
     Revision revision = {};            // with the changes after that snapshot
     Instant complete_at = {};          // wall time of the writer; all earlier changes are in it
     std::string newest_snapshot = {};  // of the epoch, by name and so by time
+    // Set if the store has two histories (Undecided::Why::went_back): the snapshot of the one that
+    // reaches further and that the cluster has left, and that of the one that it is on.
+    std::string left_snapshot = {};
+    std::string present_snapshot = {};
     bool operator==(const VerifiedBackup&) const = default;
 };
 
@@ -49,6 +53,7 @@ enum class ReadBack : std::uint8_t {
     not_yet,  // the store has nothing, but the writer may still be taking its first snapshot
     absent,
     behind,  // it lacks a revision that is older than a continuous backup may lag
+    ahead,   // it has writes that the cluster has lost
 };
 ReadBack judge_read_back(const ReadBackFacts& facts, const RevisionHistory& history);
 
