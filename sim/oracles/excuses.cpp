@@ -98,6 +98,9 @@ constexpr ExcuseRow excuses[] = {
     {Excuse::removed_by_hand, ExcuseKind::excuse, "L1",
      "the cluster parks without a leader after a person has changed the membership",
      "when the cluster has healed"},
+    {Excuse::added_by_hand, ExcuseKind::excuse, "S10",
+     "a person has given a member another peer URL, and has added a member with the former one",
+     "when one of the two is removed"},
     {Excuse::false_reports, ExcuseKind::excuse, "S4 S5 S6 L1",
      "an agent that has sent false reports is no witness of a rollback, and a replica may park "
      "although its volume is whole",

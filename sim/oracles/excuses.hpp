@@ -37,6 +37,7 @@ enum class Excuse : std::uint8_t {
     just_scaled,
     changed_by_hand,
     removed_by_hand,
+    added_by_hand,
     false_reports,
     wrong_content,
     silent_member,

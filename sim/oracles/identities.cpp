@@ -18,7 +18,10 @@ void Identities::listed(std::uint8_t o) {
         for (std::size_t j = 0; j < i; ++j) {
             const View& other = p.conf[j];
             if (one.id == other.id) findings_.report("S10", hex(one.id) + " is listed twice");
-            if (one.ordinal == other.ordinal && one.has_other_url == other.has_other_url)
+            // Oracles::changing reports an agent that adds such a member.
+            if (one.ordinal == other.ordinal &&
+                !findings_.excused(Excuse::added_by_hand, "S10",
+                                   one.has_other_url != other.has_other_url))
                 findings_.report("S10", hex(one.id) + " and " + hex(other.id) +
                                             " have the peer URL of " + name(one.ordinal));
             if (one.started && other.started && one.name == other.name)
