@@ -69,6 +69,10 @@ struct MembersArguments : CommonArguments {
 Result<void> members(const MembersArguments& arguments) {
     const auto cluster = QUORATE_TRY(Cluster::find(arguments));
     const auto record = QUORATE_TRY(from_cluster(cluster.record()));
+    if (!record)
+        return from_cluster(Failure{FailureKind::unavailable,
+                                    "has no cluster record; see kubectl quorate status",
+                                    cluster.name()});
     const auto list = list_of(cluster);
     const Roster roster = roster_of(cluster.name(), list ? *list : Json(), *record);
     if (!printed(arguments.format, json_of(roster)))
