@@ -1,5 +1,6 @@
 // Copies of a running cluster's directories, as backups make them: volumes are restored from a
 // copy, and commands are run on one.
+#include <algorithm>
 #include <csignal>
 #include <filesystem>
 #include <vector>
@@ -68,8 +69,9 @@ struct Copies : Lifecycle {
         }
         return last;
     }
-    void restore_the_backup() {
-        const Ran planned = cluster().command({"restore", "plan", store, "--output", "json"});
+    void restore_the_backup(std::vector<std::string> words = {}) {
+        words.insert(words.begin(), {"restore", "plan", store, "--output", "json"});
+        const Ran planned = cluster().command(words);
         const std::string id = nlohmann::json::parse(planned.out)["plan_id"];
         ASSERT_EQ(cluster().command({"restore", "apply", "--approve", id}).status, 0);
         EXPECT_EQ(std::get<std::vector<std::string>>(
@@ -123,6 +125,26 @@ TEST_F(Copies, ThatAreBehindTheBackupDoNotStart) {
     });
     restore_the_backup();
     EXPECT_GT(cluster().put("again", "value").value, std::stoll(last));
+}
+
+TEST_F(Copies, ThatStartedWhileTheStoreWasAwayAreOfferedItsWrites) {
+    go_back_behind_the_backup(20);
+    fs::rename(store, store + "-away");
+    cluster().start();
+    cluster().await_steady(3);
+    fs::rename(store + "-away", store);
+    std::string left;
+    cluster().await("the offer of the backup", [&] {
+        const nlohmann::json now = cluster().status();
+        for (const auto& problem : now["problems"])
+            if (problem["what"].get<std::string>().starts_with("the cluster went back")) {
+                const std::vector<std::string> command = problem["command"];
+                left = *std::next(std::ranges::find(command, "--snapshot"));
+            }
+        return !left.empty();
+    });
+    restore_the_backup({"--snapshot", left});
+    EXPECT_EQ(cluster().command({"wait"}).status, 0);
 }
 
 TEST_F(Copies, ThatAreBehindTheBackupAreRebuiltFromOnlyAfterAWarning) {
