@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 #include "adapters/base/word_for.hpp"
 #include "adapters/base/wording.hpp"
+#include "adapters/clock/clock.hpp"
 #include "adapters/status/status_json.hpp"
 #include "core/rules/quorum.hpp"
 #include "tools/cli/duration.hpp"
@@ -26,6 +27,8 @@ namespace {
 
 // Twice what agents with the default settings take from an approval to the order.
 constexpr Span order_patience = seconds(20);
+// Agents restart after `server give-up`, which prints this command as the next step.
+constexpr Span agent_restart_patience = seconds(5);
 
 struct RecoverArguments : SalvageArguments {
     using SalvageArguments::SalvageArguments;
@@ -52,12 +55,19 @@ bool is_too_early(const PlanReply& reply) {
     return !reply.answer && reply.answer.error().cause == FailureCause::too_early;
 }
 
+bool is_unanswered(const PlanReply& reply) {
+    return !reply.answer && reply.answer.error().kind != FailureKind::refused;
+}
+
 std::vector<PlanReply> await_plans(Remote& target, Span timeout) {
     std::vector<PlanReply> replies;
     bool has_said_so = false;
+    const Instant restarted_by = clock::since_boot() + agent_restart_patience;
     Polling(target, timeout).until([&] {
         replies = ask_each<agent::RecoveryOffer>(
             target.replicas(), [&](Ordinal agent) { return ask_plan(target, agent); });
+        if (std::ranges::all_of(replies, is_unanswered) && clock::since_boot() < restarted_by)
+            return false;
         if (timeout == Span{} || any_answered(replies) ||
             std::ranges::none_of(replies, is_too_early))
             return true;
