@@ -217,4 +217,10 @@ bool on_one_mount(const fs::path& one, const fs::path& other) {
     return !here || !there || *here == *there;
 }
 
+std::filesystem::path without_links(const std::filesystem::path& path) {
+    std::error_code error;
+    const std::filesystem::path target = std::filesystem::weakly_canonical(path, error);
+    return error ? path : target;
+}
+
 }  // namespace quorate

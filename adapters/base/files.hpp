@@ -27,6 +27,9 @@ tl::unexpected<Failure> failed(std::string_view doing, int error,
 // Unavailable: the disk of this path, which need not exist yet, has less room than that.
 Result<void> check_room(const std::filesystem::path& path, std::uint64_t bytes);
 
+// Where links lead, for a text that sends a person to a disk. The path itself if that is not known.
+std::filesystem::path without_links(const std::filesystem::path& path);
+
 // Owns a file descriptor and closes it. Negative: none.
 class FileDescriptor {
   public:

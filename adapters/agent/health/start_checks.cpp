@@ -33,7 +33,7 @@ std::string reason_of(int error) { return std::generic_category().message(error)
 
 CheckOutcome check_room_of(const fs::path& folder, std::uint64_t needed, const std::string& whose) {
     struct statvfs disk {};
-    const std::string name = "the disk of " + whose + " in " + folder.string();
+    const std::string name = "the disk of " + whose + " in " + without_links(folder).string();
     if (::statvfs(folder.c_str(), &disk) != 0)
         return check_fails(name + " cannot be used: " + reason_of(errno),
                            {errno == EACCES ? "give that directory back its owner and its mode"

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <sstream>
 
+#include "adapters/base/files.hpp"
 #include "adapters/config/owners_etcd.hpp"
 #include "adapters/config/systemd_syntax.hpp"
 #include "adapters/disk/in_memory.hpp"
@@ -82,7 +83,7 @@ CheckOutcome check_unit(const std::string& unit, const machine::Layout& layout) 
         if (const auto data = layout.replica(server->self.replica) / "etcd";
             disk::is_in_memory(data))
             return check_fails(
-                data.string() + " is in memory, so a boot deletes etcd's data",
+                without_links(data).string() + " is in memory, so a boot deletes etcd's data",
                 {"stop " + unit + " while the other members serve, and move the data to a disk"});
     if (is_wanted_at_boot(unit)) return check_unit_files(unit);
     // Unlike `enable`, this works for a unit without an [Install] section.
