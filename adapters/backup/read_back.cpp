@@ -19,6 +19,7 @@ struct quorate::JsonFields<quorate::VerifiedBackup> {
         field("newest_snapshot", x.newest_snapshot);
         field("left_snapshot", x.left_snapshot);
         field("present_snapshot", x.present_snapshot);
+        field("write_error", x.write_error);
     }
 };
 
@@ -79,6 +80,7 @@ Result<VerifiedBackup> read_back(store::ObjectStore& store, const ReadBackReques
     if (best == nullptr && !listed.damaged.empty()) return tl::unexpected(listed.damaged.back());
     if (best == nullptr) return found;
     note_two_histories(listed, request, found);
+    if (const auto error = store.write_error()) found.write_error = error.message();
     const bool is_known = found.snapshot == request.before.snapshot;
     if (!is_known) QUORATE_TRY(verify_stored(store, *best));
     const std::size_t first = pieces.size() - std::min(pieces.size(), pieces_read_back_max);

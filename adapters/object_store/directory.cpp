@@ -1,5 +1,8 @@
 // Objects as files of one directory.
+#include <unistd.h>
+
 #include <array>
+#include <cerrno>
 #include <cstdlib>
 #include <fstream>
 #include <utility>
@@ -67,6 +70,11 @@ class Directory final : public ObjectStore {
             return refused("the object does not exist", path_ / name);
         if (error) return failed("delete", error.value(), path_ / name);
         return sync(path_);
+    }
+
+    std::error_code write_error() override {
+        if (::eaccess(path_.c_str(), W_OK) == 0) return {};
+        return {errno, std::generic_category()};
     }
 
   private:

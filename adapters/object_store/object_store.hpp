@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <system_error>
 #include <vector>
 
 #include "adapters/base/result.hpp"
@@ -52,6 +53,8 @@ class ObjectStore {
     // Refused: there is one already. It is never replaced.
     virtual Result<std::unique_ptr<Upload>> create(const std::string& name) = 0;
     virtual Result<void> remove(const std::string& name) = 0;
+    // Why create() would fail, as far as that shows without a write. Only a directory shows it.
+    virtual std::error_code write_error() { return {}; }
 };
 
 // A directory of the pod where this runs, as in vCluster.

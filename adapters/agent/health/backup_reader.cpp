@@ -74,6 +74,10 @@ CheckOutcome BackupReader::read(const Subject& subject, const std::stop_token& s
             return causes::backup_is_not_shared(store, *found);
         case ReadBack::ahead:
             return causes::backup_is_ahead(store, *found);
+        case ReadBack::read_only:
+            return check_fails(
+                "it could not write the backup to " + store + ": " + found->write_error,
+                {"let the agent's user write to that directory on every machine"});
         case ReadBack::current:
             break;
     }

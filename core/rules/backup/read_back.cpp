@@ -38,6 +38,7 @@ ReadBack judge_read_back(const ReadBackFacts& facts, const RevisionHistory& hist
     const bool is_due = facts.read_at > facts.expected_since + lag_max;
     if (!facts.read.left_snapshot.empty()) return ReadBack::ahead;
     if (facts.read.snapshot.empty()) return is_due ? ReadBack::absent : ReadBack::not_yet;
+    if (!facts.read.write_error.empty()) return ReadBack::read_only;
     const auto lacked =
         std::ranges::upper_bound(history, facts.read.revision, {}, &SeenRevision::revision);
     const bool lags = lacked != history.end() && facts.read_at > lacked->first_at + lag_max;

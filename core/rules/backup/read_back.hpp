@@ -23,6 +23,7 @@ struct VerifiedBackup {
     // reaches further and that the cluster has left, and that of the one that it is on.
     std::string left_snapshot = {};
     std::string present_snapshot = {};
+    std::string write_error = {};  // why this reader could not go on with the backup, if known
     bool operator==(const VerifiedBackup&) const = default;
 };
 
@@ -54,6 +55,7 @@ enum class ReadBack : std::uint8_t {
     absent,
     behind,  // it lacks a revision that is older than a continuous backup may lag
     ahead,   // it has writes that the cluster has lost
+    read_only,
 };
 ReadBack judge_read_back(const ReadBackFacts& facts, const RevisionHistory& history);
 

@@ -57,5 +57,21 @@ TEST_F(ClaimsOfServers, FailWhileOneServerHasAnotherDirectoryAsTheStore) {
     await_status_with("healthy: ");
 }
 
+TEST_F(ClaimsOfServers, FailWhileOneServerCouldNotWriteTheBackup) {
+    form_empty(3);
+    const std::string store = dir() / "store";
+    std::filesystem::create_directory(store);
+    at('a').must({"backup", "enable", store});
+    await_status_with("one may fail; backed up ");
+
+    const std::size_t writer = status(at('a'))["backup"]["replica"];
+    Machine& other = at(writer == 2 ? 'b' : 'c');
+    other.power_off();
+    other.start({}, {"unshare", "--mount", "sh", "-ec",
+                     "mount --bind --read-only " + store + " " + store + "; exec \"$@\"", "-"});
+    EXPECT_THAT(await_status_with("it could not write the backup"),
+                testing::Not(testing::StartsWith("healthy")));
+}
+
 }  // namespace
 }  // namespace quorate::e2e
