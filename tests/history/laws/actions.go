@@ -43,6 +43,15 @@ func replaceDisks(_ *Round, m *Machine) error {
 	return nil
 }
 
+func moveData(r *Round, m *Machine) error {
+	const disk = "/srv/fast"
+	m.disks = slices.Insert(m.disks, 0, disk)
+	m.format(disk)
+	m.mount(disk)
+	return onData(`stop; test -d $DATA/member; chown $OWNER /srv/fast
+		cp -a --sparse=always $DATA /srv/fast/etcd; rm -r $DATA; ln -s /srv/fast/etcd $DATA; start`)(r, []*Machine{m})
+}
+
 func unmountStore(_ *Round, m *Machine) error {
 	m.missing[storeDir] = true
 	m.unmount(storeDir)
@@ -173,12 +182,17 @@ func restoreFiles(r *Round, machines []*Machine) error {
 	}
 	defer r.beforeLoss()()
 	return errors.Join(eachRuns("systemctl --no-block stop $UNIT")(r, machines), eachRuns("stop")(r, machines),
-		eachRuns("for disk in "+strings.Join(machines[0].disks, " ")+`; do
-			rm -rf $disk/*; cp -a --sparse=always /root/saved$disk/* $disk; done; start`)(r, machines))
+		each(putFilesBack)(r, machines))
+}
+
+func putFilesBack(r *Round, m *Machine) error {
+	return script("for disk in "+strings.Join(m.disks, " ")+`; do
+		rm -rf $disk/*; cp -a --sparse=always /root/saved$disk/* $disk; done; start`)(r, m)
 }
 
 func cloneMachine(r *Round, m *Machine) error {
 	clone := r.site.machine("e")
+	clone.disks = slices.Clone(m.disks)
 	err := m.atOneMoment(`cp --archive --sparse=always --one-file-system "$1" "$2"`, m.dir, clone.dir)
 	if err == nil {
 		clone.boot()
