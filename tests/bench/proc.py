@@ -22,6 +22,11 @@ def cpu_s(pid):
     return (int(fields[11]) + int(fields[12])) / TICKS_PER_S
 
 
+def ended_children_cpu_s(pid):
+    fields = _fields(pid)
+    return (int(fields[13]) + int(fields[14])) / TICKS_PER_S
+
+
 def rss_mib(pid):
     with open(f"/proc/{pid}/status", encoding="utf-8") as status:
         return int(re.search(r"VmRSS:\s+(\d+)", status.read()).group(1)) / 1024
