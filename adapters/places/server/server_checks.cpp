@@ -58,6 +58,11 @@ bool is_found_at_boot(const std::string& service) {
 }
 
 CheckOutcome check_unit_files(const std::string& unit) {
+    // A package's unit of that name would take its place.
+    if (const std::string file = "/run/systemd/system/" + unit;
+        present(file) && !present("/etc/systemd/system/" + unit))
+        return check_fails("a boot deletes the unit file " + file,
+                           {"put it into /etc/systemd/system"});
     if (!is_found_at_boot(unit))
         return check_fails("a boot would not find the unit file of " + unit,
                            {"put it into /etc/systemd/system"});
