@@ -9,6 +9,11 @@
 namespace quorate::consensus {
 namespace {
 
+// Longer than the pause between two polls.
+constexpr Span report_of_original_lasts = seconds(5);
+// A copy is not to take over while the original reboots.
+constexpr Span answer_of_original_lasts = minutes(2);
+
 // Only the sole acceptor can tell. Any other server may just have missed the last proposals.
 bool went_back_to_being_alone(const Greeting& from, const OwnSide& own) {
     if (own.acceptor == nullptr || !own.acceptor->accepted) return false;
@@ -83,6 +88,18 @@ void Contacts::forget_unlisted(const SharedState& state, Instant now) {
     for (const Ordinal replica : unlisted)
         addresses_.erase(replica);
 }
+
+void OriginalMachine::note(const std::string& address, bool is_first_hand, Instant now) {
+    address_ = address;
+    reported_until_ = now + report_of_original_lasts;
+    if (is_first_hand) confirmed_until_ = now + answer_of_original_lasts;
+}
+
+bool OriginalMachine::may_run(Instant now) const {
+    return now < reported_until_ || is_confirmed(now);
+}
+
+bool OriginalMachine::is_confirmed(Instant now) const { return now < confirmed_until_; }
 
 bool removal_counts(const Greeting& by, const OwnSide& own) {
     return by.give_ups >= own.give_ups && !is_split_from(by, own);

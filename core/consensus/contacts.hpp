@@ -74,6 +74,25 @@ class Contacts {
     SmallMap<Ordinal, Contact> contacts_;
 };
 
+// Another machine that runs as this server, as a server without a quorum comes to know it.
+class OriginalMachine {
+  public:
+    // For each answer Reception::duplicate. `is_first_hand`: that machine itself has given it.
+    void note(const std::string& address, bool is_first_hand, Instant now);
+
+    // It may also be this machine before a change of its address.
+    bool may_run(Instant now) const;
+    // This server then greets only that machine. A server that has just started, or was cut off,
+    // takes whichever of the two greets it first, and would refuse the original from then on.
+    bool is_confirmed(Instant now) const;
+    const std::string& address() const { return address_; }
+
+  private:
+    std::string address_;
+    Instant reported_until_;
+    Instant confirmed_until_;
+};
+
 // Whether a server acts on the answer that it is removed. A side that was given up may have
 // removed it since, and has no say.
 bool removal_counts(const Greeting& by, const OwnSide& own);

@@ -69,7 +69,7 @@ consensus::ServerView Replication::view(const consensus::ViewRequest& request) c
     for (const auto& [replica, address] : view.addresses)
         if (replica == self_.replica || contacts_.answers(replica, now))
             view.answering.push_back(replica);
-    if (may_be_a_copy()) view.original_at = original_.address;
+    if (may_be_a_copy()) view.original_at = original_.address();
     if (now < other_side_.at + sighting_lasts) view.split_from = other_side_.address;
     if (given_up_by_.id.value != 0) view.given_up_by = given_up_by_.replica;
     if (!participant_) return view;
@@ -163,6 +163,7 @@ void Replication::enqueue(Ordinal to, const consensus::Message& message) {
 void Replication::send(Ordinal to) {
     Outbox& outbox = outboxes_.at(to);
     const std::string* known = contacts_.addresses().find(to);
+    if (is_a_copy()) outbox.waiting.clear();
     if (outbox.is_under_way || outbox.waiting.empty() || known == nullptr) return;
     consensus::MessageBatch batch{greeting(), {}};
     for (consensus::Message& message : std::exchange(outbox.waiting, {}))
@@ -187,14 +188,18 @@ void Replication::send(Ordinal to) {
 }
 
 // While a server is silent, tries the doors that a person has named. A name there may lead to a new
-// address.
+// address. A copy of a machine asks its original.
 void Replication::seek() {
     const auto again = [this] { seek_timer_.set(seek_period, [this] { seek(); }); };
     const consensus::ServerView now = view();
     if (now.is_confirmed && now.answering.size() >= now.state->servers.size()) return again();
-    tasks_.run([this, again, bytes = wire::encode({consensus::MessageBatch{greeting(), {}}})] {
+    std::vector<std::string> doors = is_a_copy() ? std::vector<std::string>() : options_.doors;
+    if (may_be_a_copy())
+        doors.push_back(with_port(original_.address(), Ports(options_.port_base).door));
+    tasks_.run([this, again, doors,
+                bytes = wire::encode({consensus::MessageBatch{greeting(), {}}})] {
         std::map<std::string, Result<std::string>> answers;
-        for (const std::string& named : options_.doors) {
+        for (const std::string& named : doors) {
             auto door = parse_door(named, Ports(options_.port_base).door);
             const auto address = door ? resolve(door->host) : tl::unexpected(door.error());
             if (!address) continue;
@@ -255,7 +260,8 @@ void Replication::take_receipt(const Result<std::string>& answer, const std::str
             break;
         case consensus::Reception::duplicate: {
             const std::string* working = receipt->working.find(self_.replica);
-            original_ = {working == nullptr ? address : *working, now};
+            original_.note(working == nullptr ? address : *working,
+                           receipt->from.server.id == self_.id, now);
             break;
         }
         case consensus::Reception::split:
@@ -282,8 +288,11 @@ consensus::OwnSide Replication::own_side() const {
 
 // The one that has a quorum already goes on. The other takes no part while the first is reported.
 bool Replication::may_be_a_copy() const {
-    return state() == nullptr && !original_.address.empty() &&
-           clock::since_boot() < original_.at + sighting_lasts;
+    return state() == nullptr && original_.may_run(clock::since_boot());
+}
+
+bool Replication::is_a_copy() const {
+    return state() == nullptr && original_.is_confirmed(clock::since_boot());
 }
 
 }  // namespace quorate::servers

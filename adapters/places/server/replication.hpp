@@ -70,6 +70,7 @@ class Replication {
     consensus::Greeting greeting() const;
     consensus::OwnSide own_side() const;
     bool may_be_a_copy() const;
+    bool is_a_copy() const;
 
     const machine::Layout layout_;
     const consensus::ServerName self_;
@@ -81,7 +82,7 @@ class Replication {
     consensus::Contacts contacts_;
     bool has_met_a_split_;
     consensus::ServerName given_up_by_;
-    Sighting original_;
+    consensus::OriginalMachine original_;
     Sighting other_side_;
 
     std::map<consensus::RequestId, Ended> requests_;

@@ -127,7 +127,9 @@ std::optional<Finding> problem_of_servers(const consensus::ServerView& view,
                        {},
                        "this machine is a copy of the server that runs at " + view.original_at,
                        "starts no etcd here",
-                       {"stop the other machine; or set the data of this one aside", leave_alone}};
+                       {"stop the other machine, and this one takes over in two minutes; or set "
+                        "the data of this one aside",
+                        leave_alone}};
     if (!view.split_from.empty())
         return Finding{
             Topic::quorum,

@@ -240,5 +240,15 @@ TEST(Packets, KeepTheFieldsBesideAVariant) {
     EXPECT_EQ(reply->state, three_servers());
 }
 
+TEST(ACopyOfAMachine, StandsBackThroughARebootOnlyOfAnOriginalThatHasAnswered) {
+    const Instant now = Instant{} + minutes(1);
+    OriginalMachine original;
+    original.note("10.0.0.2", false, now);
+    EXPECT_FALSE(original.may_run(now + minutes(1)));
+    original.note("10.0.0.2", true, now);
+    EXPECT_TRUE(original.is_confirmed(now + minutes(1)));
+    EXPECT_FALSE(original.may_run(now + minutes(2)));
+}
+
 }  // namespace
 }  // namespace quorate::consensus
