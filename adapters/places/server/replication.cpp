@@ -194,8 +194,7 @@ void Replication::seek() {
     const consensus::ServerView now = view();
     if (now.is_confirmed && now.answering.size() >= now.state->servers.size()) return again();
     std::vector<std::string> doors = is_a_copy() ? std::vector<std::string>() : options_.doors;
-    if (may_be_a_copy())
-        doors.push_back(with_port(original_.address(), Ports(options_.port_base).door));
+    if (may_be_a_copy()) doors.push_back(original_.address());
     tasks_.run([this, again, doors,
                 bytes = wire::encode({consensus::MessageBatch{greeting(), {}}})] {
         std::map<std::string, Result<std::string>> answers;
