@@ -110,6 +110,7 @@ void Backup::refresh() {
     tasks_.run([this, request] {
         return std::function<void()>([this, request, reading = read(spec_, request)] {
             take(request, reading);
+            update_access();
             list_store();
         });
     });
@@ -176,7 +177,11 @@ void Backup::take(const Request& request, const Reading& reading) {
         if (std::exchange(secrets_trouble_, trouble) != trouble && !trouble.empty())
             log_line_(log::Level::warning, "backup: " + trouble);
     }
-    if (reading.variables && request.settings == settings_) store_variables_ = *reading.variables;
+    if (reading.variables && request.settings == settings_ &&
+        store_variables_ != *reading.variables) {
+        store_variables_ = *reading.variables;
+        access_.reset();
+    }
     if (!is_responsible()) return;
     if (!request.is_responsible) return refresh();
     if (!responsible_since_) responsible_since_ = clock::since_boot();
@@ -312,12 +317,14 @@ std::optional<Revision> Backup::read_up_to() const {
     return is_responsible() ? progress_.written_revision : Revision{};
 }
 
-std::optional<Backup::Access> Backup::access() const {
+void Backup::update_access() {
     if (!settings_ || !settings_->enabled || !has_secrets_ || awaits_signing_key() ||
         !store_variables_)
-        return std::nullopt;
-    return Access{settings_->store, settings_->continuous, runs_elsewhere(), signing_key_,
-                  follow_environment(spec_, *store_variables_)};
+        access_.reset();
+    else if (!access_ || access_->signing_key != signing_key_)
+        access_ = std::make_shared<Access>(Access{settings_->store, settings_->continuous,
+                                                  runs_elsewhere(), signing_key_,
+                                                  follow_environment(spec_, *store_variables_)});
 }
 
 BackupReport Backup::report() const {

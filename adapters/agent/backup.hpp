@@ -59,13 +59,15 @@ class Backup {
         std::string signing_key;         // the public one
         std::vector<std::string> environment;
     };
-    std::optional<Access> access() const;  // nullopt: the backup is off, or not known yet
+    // The same object until something in it changes. Null: the backup is off, or not known yet.
+    std::shared_ptr<const Access> access() const { return access_; }
 
   private:
     struct Request;
     struct Reading;
     static Reading read(const BackupSpec& spec, const Request& request);
     void take(const Request& request, const Reading& reading);
+    void update_access();
     void start();
     void stop();
     void note_progress(BackupProgress progress);
@@ -92,6 +94,7 @@ class Backup {
     std::optional<Variables> store_variables_;  // as they were read last
     Variables variables_;                       // that the program was started with
     std::string signing_key_;
+    std::shared_ptr<const Access> access_;
     bool has_secrets_ = false;     // for these settings
     std::string secrets_trouble_;  // of the last attempt to fetch them
     BackupProgress progress_;

@@ -34,7 +34,7 @@ CheckRunner::~CheckRunner() {
 }
 
 void CheckRunner::follow(std::vector<RunnableCheck> checks, bool may_run) {
-    const std::lock_guard guard(mutex_);
+    std::unique_lock lock(mutex_);
     may_run_ = may_run;
     for (Entry& entry : entries_)
         entry.is_wanted = false;
@@ -55,6 +55,12 @@ void CheckRunner::follow(std::vector<RunnableCheck> checks, bool may_run) {
     }
     for (Entry& entry : entries_)
         if (!entry.is_wanted) entry.thread.request_stop();
+    lock.unlock();
+    start_due_checks();
+}
+
+void CheckRunner::start_due_checks() {
+    const std::lock_guard guard(mutex_);
     entries_.remove_if([](const Entry& one) { return !one.is_wanted && !one.running_since; });
     const Instant now = clock::since_boot();
     for (Entry& entry : entries_) {

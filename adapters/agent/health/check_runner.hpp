@@ -36,6 +36,8 @@ class CheckRunner {
 
     // Replaces the set of checks. While `may_run`, starts those that are due. Call it every second.
     void follow(std::vector<RunnableCheck> checks, bool may_run);
+    // Instead of follow(), while the checks are the same.
+    void start_due_checks();
 
     // A person asks: starts the checks whose results are not from the last moment.
     void renew();

@@ -96,18 +96,38 @@ ClaimChecks::ClaimChecks(const AgentConfig& config, const Place& place, Members&
 void ClaimChecks::follow(const Situation& now) {
     const Facts& facts = now.state.facts;
     const bool serves = answer_of(now, config_.self).serves && facts.record;
-    std::vector<RunnableCheck> checks;
     {
         const std::lock_guard guard(mutex_);
         of_state_.clear();
         if (serves) of_state_.push_back(check_members(config_, facts));
     }
+    if (Inputs inputs = inputs_of(now); inputs != inputs_ || facts.record != record_) {
+        inputs_ = std::move(inputs);
+        record_ = facts.record;
+        runner_.follow(checks_for(now), serves);
+    } else {
+        runner_.start_due_checks();
+    }
+    if (serves && now.etcd != 0 && inputs_.backup)
+        backup_reader_.member_serves_at(answer_of(now, config_.self).revision);
+}
+
+ClaimChecks::Inputs ClaimChecks::inputs_of(const Situation& now) {
+    Inputs inputs{now.etcd, now.backup != nullptr ? now.backup->access() : nullptr, {}};
+    for (const auto& [replica, one] : now.latest)
+        inputs.members.emplace_back(replica, one.answers, one.serves, one.cluster_id, one.version);
+    return inputs;
+}
+
+std::vector<RunnableCheck> ClaimChecks::checks_for(const Situation& now) {
+    const Facts& facts = now.state.facts;
+    std::vector<RunnableCheck> checks;
     if (facts.record && now.etcd != 0) {
         add_own_checks(checks, now);
         add_backup_check(checks, now);
     }
     if (facts.record) add_link_checks(checks, now);
-    runner_.follow(std::move(checks), serves);
+    return checks;
 }
 
 void ClaimChecks::add_own_checks(std::vector<RunnableCheck>& checks, const Situation& now) {
@@ -171,7 +191,7 @@ void ClaimChecks::add_link_checks(std::vector<RunnableCheck>& checks, const Situ
 }
 
 void ClaimChecks::add_backup_check(std::vector<RunnableCheck>& checks, const Situation& now) {
-    const auto access = now.backup != nullptr ? now.backup->access() : std::nullopt;
+    const auto& access = inputs_.backup;
     if (!access) return;
     if (access->is_of_another_pod)
         return checks.push_back({Check::backup_read, std::nullopt, "",
@@ -182,8 +202,6 @@ void ClaimChecks::add_backup_check(std::vector<RunnableCheck>& checks, const Sit
                       [this, subject](const std::stop_token& stop) {
                           return backup_reader_.read(subject, stop);
                       }});
-    if (const MemberStatus own = answer_of(now, config_.self); own.serves)
-        backup_reader_.member_serves_at(own.revision);
 }
 
 ReplicaEvidence ClaimChecks::evidence() const {

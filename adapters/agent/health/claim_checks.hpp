@@ -4,6 +4,7 @@
 
 #include <map>
 #include <mutex>
+#include <tuple>
 #include <vector>
 
 #include "adapters/agent/backup.hpp"
@@ -36,6 +37,19 @@ class ClaimChecks {
     ReplicaEvidence evidence() const;
 
   private:
+    // With the record, all that checks_for() reads of a Situation. An idle agent does not make its
+    // list of checks anew every second.
+    struct Inputs {
+        pid_t etcd = 0;
+        std::shared_ptr<const Backup::Access> backup;
+        // The replica, whether it answers and serves, its cluster and its release.
+        std::vector<
+            std::tuple<std::uint32_t, bool, bool, ClusterId, decltype(MemberStatus::version)>>
+            members;
+        bool operator==(const Inputs&) const = default;
+    };
+    static Inputs inputs_of(const Situation& now);
+    std::vector<RunnableCheck> checks_for(const Situation& now);
     void add_own_checks(std::vector<RunnableCheck>& checks, const Situation& now);
     void add_link_checks(std::vector<RunnableCheck>& checks, const Situation& now);
     void add_backup_check(std::vector<RunnableCheck>& checks, const Situation& now);
@@ -43,6 +57,8 @@ class ClaimChecks {
     const AgentConfig& config_;
     const Place& place_;
     Members& members_;
+    Inputs inputs_;
+    std::optional<ClusterRecord> record_;
     const std::vector<PlaceCheck> of_place_;
     ProgramsCheck programs_;
     BackupReader backup_reader_;
