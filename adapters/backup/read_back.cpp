@@ -18,7 +18,7 @@ struct quorate::JsonFields<quorate::VerifiedBackup> {
         field("complete_at_us", x.complete_at);
         field("newest_snapshot", x.newest_snapshot);
         field("left_snapshot", x.left_snapshot);
-        field("present_snapshot", x.present_snapshot);
+        field("left_revision", x.left_revision);
         field("write_error", x.write_error);
     }
 };
@@ -34,24 +34,6 @@ struct quorate::JsonFields<quorate::backup::ReadBackRequest> {
 };
 
 namespace quorate::backup {
-namespace {
-
-// By the rule with which a restore would choose.
-void note_two_histories(const Listed& listed, const ReadBackRequest& request,
-                        VerifiedBackup& found) {
-    const std::vector<StoredBackup> stored = stored_backups(listed);
-    BackupRequest own{.cluster = request.lineage.value};
-    if (!request.signer.empty()) own.signers = {request.signer};
-    const auto past = choose_past(stored, own);
-    const auto* open = std::get_if<Undecided>(&past);
-    if (open == nullptr || open->why != Undecided::Why::went_back) return;
-    // A restore or a rebuild since then was a person's choice between the two.
-    if (stored[open->candidates.back()].owner.epoch != request.epoch) return;
-    found.left_snapshot = stored[open->candidates.front()].snapshot;
-    found.present_snapshot = stored[open->candidates.back()].snapshot;
-}
-
-}  // namespace
 
 Result<VerifiedBackup> read_back(store::ObjectStore& store, const ReadBackRequest& request) {
     const Listed listed = QUORATE_TRY(list_snapshots(store));
@@ -79,9 +61,20 @@ Result<VerifiedBackup> read_back(store::ObjectStore& store, const ReadBackReques
             return tl::unexpected(damage);
     if (best == nullptr && !listed.damaged.empty()) return tl::unexpected(listed.damaged.back());
     if (best == nullptr) return found;
-    note_two_histories(listed, request, found);
-    if (const auto error = store.write_error()) found.write_error = error.message();
     const bool is_known = found.snapshot == request.before.snapshot;
+    if (has_piece_after(found.revision, listed.objects, *best) ||
+        (is_known && found.revision < request.before.revision))
+        return refused(
+            "changes after revision " + std::to_string(found.revision.value) + " are missing",
+            best->name);
+    const std::vector<StoredBackup> stored = stored_backups(listed);
+    if (const auto left = left_history(
+            stored,
+            {.lineage = request.lineage, .epoch = request.epoch, .signer = request.signer})) {
+        found.left_snapshot = stored[*left].snapshot;
+        found.left_revision = stored[*left].reach();
+    }
+    if (const auto error = store.write_error()) found.write_error = error.message();
     if (!is_known) QUORATE_TRY(verify_stored(store, *best));
     const std::size_t first = pieces.size() - std::min(pieces.size(), pieces_read_back_max);
     for (std::size_t i = first; i < pieces.size(); ++i)

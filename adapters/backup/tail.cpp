@@ -139,10 +139,7 @@ Point point_of(const Listed& listed, const Stretch& stretch) {
     const Manifest& snapshot = listed.snapshots[stretch.backup];
     Point whole{snapshot, snapshot.content.revision, {}, {}, pieces_of(listed.objects, snapshot)};
     if (!whole.pieces.empty()) whole.revision = whole.pieces.back().last;
-    if (std::ranges::any_of(objects_of(snapshot.name, listed.objects), [&](const auto& object) {
-            const auto piece = piece_of(object.name, snapshot.name);
-            return piece && piece->last > whole.revision;
-        }))
+    if (has_piece_after(whole.revision, listed.objects, snapshot))
         whole.note = "changes after revision " + std::to_string(whole.revision.value) +
                      " are missing, so later changes cannot be used";
     return point_at(whole, stretch.until);
@@ -423,6 +420,14 @@ Result<std::string> fetch_point(store::ObjectStore& store, const Point& point, c
     fs::rename(base.path(), to, error);
     if (error) return failed("rename", error.value(), to);
     return digest.finish(leases);
+}
+
+bool has_piece_after(Revision revision, const std::vector<store::Object>& objects,
+                     const Manifest& snapshot) {
+    return std::ranges::any_of(objects_of(snapshot.name, objects), [&](const auto& object) {
+        const auto piece = piece_of(object.name, snapshot.name);
+        return piece && piece->last > revision;
+    });
 }
 
 }  // namespace quorate::backup

@@ -95,4 +95,8 @@ Result<std::string> fetch_point(store::ObjectStore& store, const Point& point,
                                 const std::filesystem::path& private_key,
                                 const std::filesystem::path& changes = {});
 
+// After the last of pieces_of(), such a piece shows a hole.
+bool has_piece_after(Revision revision, const std::vector<store::Object>& objects,
+                     const Manifest& snapshot);
+
 }  // namespace quorate::backup

@@ -239,8 +239,9 @@ Finding etcd_exited(const AgentConfig& config, const ChildExit& exit) {
 CheckOutcome backup_is_unreadable(const std::string& store, const Failure& cause) {
     return {cause.kind == FailureKind::refused ? Truth::fails : Truth::unknown,
             "it cannot read the backup in " + store + ": " + cause.what,
-            {"let every replica read that store, or choose another. Move an object that is damaged "
-             "out of the store; within five minutes the backup then begins with a new snapshot"}};
+            {"if an object is damaged, move it out of the store; when one is missing, the backup "
+             "begins with a new snapshot within five minutes. Otherwise let every replica read "
+             "that store, or choose another"}};
 }
 
 CheckOutcome backup_is_not_shared(const std::string& store, const VerifiedBackup& seen) {
@@ -254,14 +255,15 @@ CheckOutcome backup_is_not_shared(const std::string& store, const VerifiedBackup
 }
 
 CheckOutcome backup_is_ahead(const std::string& store, const VerifiedBackup& seen) {
+    const std::string revision = std::to_string(seen.left_revision.value);
     return check_fails(
         "the cluster went back to an earlier state and has gone on from there; " + store +
-            " has acknowledged writes that it lacks",
-        {"restore one of the two histories. To keep the present one, give --snapshot " +
-             seen.present_snapshot +
-             " instead. To get the lost writes back, and give up those made since",
+            " has acknowledged writes that it lacks, up to revision " + revision,
+        {"to go on without them, move the objects " + seen.left_snapshot +
+             ".* out of the store. To get them back, and give up the writes made since",
          StepAction{.kind = ActionKind::plan_restore,
-                    .arguments = {as_word(store), "--snapshot", as_word(seen.left_snapshot)}}});
+                    .arguments = {as_word(store), "--snapshot", as_word(seen.left_snapshot),
+                                  "--revision", revision}}});
 }
 
 }  // namespace quorate::agent::causes

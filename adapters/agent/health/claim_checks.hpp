@@ -43,9 +43,7 @@ class ClaimChecks {
         pid_t etcd = 0;
         std::shared_ptr<const Backup::Access> backup;
         // The replica, whether it answers and serves, its cluster and its release.
-        std::vector<
-            std::tuple<std::uint32_t, bool, bool, ClusterId, decltype(MemberStatus::version)>>
-            members;
+        std::vector<std::tuple<std::uint32_t, bool, bool, ClusterId, Version>> members;
         bool operator==(const Inputs&) const = default;
     };
     static Inputs inputs_of(const Situation& now);

@@ -372,6 +372,26 @@ std::vector<Fork> fork_from(Store store, const Stretch& state) {
     return with_parent({parent.owner, state.until, end}, parent.ancestry);
 }
 
+std::optional<std::size_t> left_history(Store store, const BackupOwner& cluster) {
+    for (const StoredBackup& present : store) {
+        const BackupOwner& owner = present.owner;
+        if (present.behind == HistoryPosition{} || owner.lineage != cluster.lineage ||
+            owner.epoch != cluster.epoch ||
+            (!cluster.signer.empty() && owner.signer != cluster.signer))
+            continue;
+        // A single snapshot that has been overtaken may be one of a member that lagged.
+        if (present.changes.empty() && later_state_of(store, owner, present.first) > present.behind)
+            continue;
+        for (std::size_t i = 0; i < store.size(); ++i) {
+            const StoredBackup& one = store[i];
+            if (one.owner.lineage == owner.lineage && one.owner.signer == owner.signer &&
+                one.position() == present.behind && one.behind != present.behind)
+                return i;
+        }
+    }
+    return std::nullopt;
+}
+
 HistoryPosition later_state_of(Store store, const BackupOwner& owner, Revision snapshot) {
     HistoryPosition latest;
     for (const StoredBackup& one : store)

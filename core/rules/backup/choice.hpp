@@ -82,6 +82,11 @@ std::vector<Fork> fork_from(std::span<const StoredBackup> store, const Stretch& 
 // The same for a parent that is not read from a store.
 std::vector<Fork> with_parent(const Fork& parent, std::vector<Fork> its_ancestry);
 
+// The index of a backup with writes that `cluster` has lost by going back in its present epoch. A
+// restore or a rebuild begins another epoch, and was a person's choice.
+std::optional<std::size_t> left_history(std::span<const StoredBackup> store,
+                                        const BackupOwner& cluster);
+
 // StoredBackup::behind for a new snapshot. `store`: as it was before the snapshot was begun.
 HistoryPosition later_state_of(std::span<const StoredBackup> store, const BackupOwner& owner,
                                Revision snapshot);

@@ -19,10 +19,9 @@ struct VerifiedBackup {
     Revision revision = {};            // with the changes after that snapshot
     Instant complete_at = {};          // wall time of the writer; all earlier changes are in it
     std::string newest_snapshot = {};  // of the epoch, by name and so by time
-    // Set if the store has two histories (Undecided::Why::went_back): the snapshot of the one that
-    // reaches further and that the cluster has left, and that of the one that it is on.
+    // Where the history ends that the cluster has left (left_history()); empty: there is none.
     std::string left_snapshot = {};
-    std::string present_snapshot = {};
+    Revision left_revision = {};
     std::string write_error = {};  // why this reader could not go on with the backup, if known
     bool operator==(const VerifiedBackup&) const = default;
 };

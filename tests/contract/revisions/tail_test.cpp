@@ -154,6 +154,14 @@ TEST_F(ReadingBack, TakesAnEmptiedSnapshotForDamageAndNotForAnEmptyStore) {
     EXPECT_FALSE(read_back(*store, request));
 }
 
+TEST_F(ReadingBack, RefusesChangesWithAHole) {
+    write(3);
+    ASSERT_TRUE(tail->take(client(), next(*tail)));
+    ASSERT_TRUE(tail->write(*store));
+    ASSERT_TRUE(store->remove(pieces_of(*store->objects(), tail->snapshot()).front().object));
+    EXPECT_FALSE(read_back(*store, request));
+}
+
 TEST_F(ReadingBack, RefusesADamagedPieceThatItHasNotReadBefore) {
     const auto verified = read_back(*store, request);
     flip_a_byte_of(".tail.zst");

@@ -42,6 +42,14 @@ struct Copies : Lifecycle {
         });
     }
 
+    void await_backup_of(const std::string& last) {
+        fs::remove(copies / "got.db");
+        cluster().await("the backup of that write", [&] {
+            return run({quorate_binary(), "backup", "get", store, "--revision", last, "--to",
+                        copies / "got.db"})
+                       .status == 0;
+        });
+    }
     // Returns the revision of a write that only the backup has.
     std::string go_back_behind_the_backup(int writes = 1) {
         form();
@@ -56,11 +64,7 @@ struct Copies : Lifecycle {
         std::string last;
         for (int i = 0; i < writes; ++i)
             last = std::to_string(cluster().put("later", "value").value);
-        cluster().await("the backup of that write", [&] {
-            return run({quorate_binary(), "backup", "get", store, "--revision", last, "--to",
-                        copies / "got.db"})
-                       .status == 0;
-        });
+        await_backup_of(last);
         cluster().stop_all();
         for (const int i : {0, 1, 2}) {
             const fs::path server = cluster().server(i).root();
@@ -68,6 +72,23 @@ struct Copies : Lifecycle {
             EXPECT_EQ(run({"cp", "-a", copies / "earlier" / server.filename(), server}).status, 0);
         }
         return last;
+    }
+    // Returns the command with which the status offers the lost writes.
+    std::vector<std::string> start_while_the_store_is_away() {
+        go_back_behind_the_backup(20);
+        fs::rename(store, store + "-away");
+        cluster().start();
+        cluster().await_steady(3);
+        fs::rename(store + "-away", store);
+        std::vector<std::string> printed;
+        cluster().await("the offer of the backup", [&] {
+            const nlohmann::json now = cluster().status();
+            for (const auto& problem : now["problems"])
+                if (problem["what"].get<std::string>().starts_with("the cluster went back"))
+                    problem["command"].get_to(printed);
+            return !printed.empty();
+        });
+        return printed;
     }
     void restore_the_backup(std::vector<std::string> words = {}) {
         words.insert(words.begin(), {"restore", "plan", store, "--output", "json"});
@@ -128,22 +149,22 @@ TEST_F(Copies, ThatAreBehindTheBackupDoNotStart) {
 }
 
 TEST_F(Copies, ThatStartedWhileTheStoreWasAwayAreOfferedItsWrites) {
-    go_back_behind_the_backup(20);
-    fs::rename(store, store + "-away");
-    cluster().start();
-    cluster().await_steady(3);
-    fs::rename(store + "-away", store);
-    std::string left;
-    cluster().await("the offer of the backup", [&] {
-        const nlohmann::json now = cluster().status();
-        for (const auto& problem : now["problems"])
-            if (problem["what"].get<std::string>().starts_with("the cluster went back")) {
-                const std::vector<std::string> command = problem["command"];
-                left = *std::next(std::ranges::find(command, "--snapshot"));
-            }
-        return !left.empty();
-    });
-    restore_the_backup({"--snapshot", left});
+    const std::vector<std::string> printed = start_while_the_store_is_away();
+    restore_the_backup(
+        {std::ranges::find(printed, "--snapshot"), std::ranges::find(printed, "--dir")});
+    EXPECT_EQ(cluster().command({"wait"}).status, 0);
+}
+
+TEST_F(Copies, ThatHavePassedTheBackupAreHealthyOnlyOnceItsWritesAreGivenUp) {
+    const std::vector<std::string> printed = start_while_the_store_is_away();
+    Revision last;
+    for (int i = 0; i < 40; ++i)
+        last = cluster().put("since", "value");
+    await_backup_of(std::to_string(last.value));
+    EXPECT_FALSE(cluster().command({"status"}).out.starts_with("healthy"));
+    const std::string left = *std::next(std::ranges::find(printed, "--snapshot"));
+    ASSERT_EQ(run({"sh", "-c", "mv " + store + "/" + left + ".* " + copies.path().string()}).status,
+              0);
     EXPECT_EQ(cluster().command({"wait"}).status, 0);
 }
 

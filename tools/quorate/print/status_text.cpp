@@ -85,6 +85,11 @@ std::string backup_summary(const agent::ClusterStatus& status) {
     if (is_failing && !age) return "; the backup is failing";
     if (!backup.age || backup.progress.stored_until == Instant{}) return "; the backup is starting";
     if (!age) return "; no replica has read the backup back";
+    const auto offers_restore = [](const quorate::Finding& one) {
+        return one.topic == Topic::risk && one.next_step.is(ActionKind::plan_restore);
+    };
+    if (std::ranges::any_of(status.problems, offers_restore))
+        return "; it has lost writes that the backup has";
     const bool is_refuted = !needs_attention(backup.health) &&
                             truth_of(HealthClaim::restorable, status) == Truth::fails;
     return "; backed up " + kubectl::age_text(*age) + " ago" +
