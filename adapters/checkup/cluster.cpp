@@ -78,19 +78,23 @@ void judge_replica(const ClusterStatus& status, const MemberReport& member, Chec
                                    "give etcd a faster disk of its own"});
 }
 
-// A cause without a next step is among the problems.
+std::string about(std::optional<Ordinal> replica, const ClusterStatus& status) {
+    const auto member = std::ranges::find(status.members, replica, &MemberReport::ordinal);
+    return member == status.members.end() ? "" : member->name + ": ";
+}
+
+// A cause without a next step is among the problems, and so is a replica that is not ready.
 void judge_claims_of(const ClusterStatus& status, Checkup& result) {
     for (const ClaimVerdict& verdict : status.claims)
         for (const CheckResult& cause : verdict.causes) {
             const std::string step = spell(status.prompt, cause.next_step);
             const auto member =
                 std::ranges::find(status.members, cause.replica, &MemberReport::ordinal);
-            const std::string what =
-                (member == status.members.end() ? "" : member->name + ": ") + cause.what;
+            const std::string what = about(cause.replica, status) + cause.what;
             if (cause.truth == Truth::unknown)
                 result.unchecked.push_back({word_for(verdict.claim), what,
                                             step.empty() ? "check again in a minute" : step});
-            else if (!step.empty())
+            else if (!step.empty() && (member == status.members.end() || member->ready))
                 result.findings.push_back({word_for(verdict.claim), what, step});
         }
 }
@@ -104,7 +108,7 @@ Checkup judge(const ClusterStatus& status) {
             continue;
         const std::string step = spell(status.prompt, problem.next_step);
         result.findings.push_back({problem.frees_space ? "alarm" : check_of(problem.topic),
-                                   problem.what,
+                                   about(problem.replica, status) + problem.what,
                                    step.empty() ? "watch " + command(status, "status") : step});
     }
     for (const MemberReport& member : status.members)

@@ -112,7 +112,8 @@ Finding data_is_gone(const AgentConfig& config, const std::filesystem::path& mis
     if (others_serve) {
         problem.next_step.advice =
             "if all replicas lost their data, " + rescue +
-            "; otherwise restart this replica, which then gets the data from the others";
+            "; otherwise restart this replica, which then gets the data from the others. Restart "
+            "no other one until it serves again, or the quorum may end";
         problem.next_step.action = program_action(restart_command(config));
         return problem;
     }

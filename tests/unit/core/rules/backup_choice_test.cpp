@@ -214,6 +214,20 @@ TEST_F(BackupChoice, StopsWhenTheClusterWentBackUntilItHasPassedItsFormerState) 
     EXPECT_EQ(newest(), "passed@27");
 }
 
+TEST_F(BackupChoice, KnowsALeftHistoryAlsoAfterTheClusterHasPassedIt) {
+    add("before", prod, 1, 26);
+    add("rolled-back", prod, 10, 40).behind = {prod.epoch, Revision{26}};
+    EXPECT_EQ(left_history(store, prod), 0U);
+    EXPECT_EQ(left_history(store, prod_restored), std::nullopt);
+}
+
+TEST_F(BackupChoice, TakesAnOvertakenSnapshotOfALaggingMemberForNoLoss) {
+    add("before", prod, 1, 26);
+    add("lagging", prod, 25, 25).behind = {prod.epoch, Revision{26}};
+    add("next", prod, 26, 30);
+    EXPECT_EQ(left_history(store, prod), std::nullopt);
+}
+
 TEST_F(BackupChoice, SearchesTheTimelinesBeforeARestoreToTheirEnds) {
     add("a", prod, 1, 26, days_ago(9));
     add("restored", prod_restored, 1000, 1005, days_ago(2)).ancestry = fork(prod, 10, 26);
