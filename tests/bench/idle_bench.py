@@ -53,7 +53,7 @@ def cost(options):
         minutes = []
         for _ in range(options.minutes):
             before = used()
-            time.sleep(60)
+            time.sleep(60)  # the measured span itself
             minutes.append([now - then for now, then in zip(used(), before)])
     mine, baseline = map(sum, zip(*minutes))
     error = 2 * statistics.stdev(a / b for a, b in minutes) / len(minutes) ** 0.5
@@ -67,7 +67,7 @@ def claims(options):
     with cluster(options.quorate, options.etcd, 31379) as verb:
         began = time.monotonic()
         while (age := time.monotonic() - began) < 60 * options.minutes:
-            time.sleep(2)
+            time.sleep(2)  # between two samples
             for host in ("127.0.0.1", "127.0.0.2", "127.0.0.3"):
                 with direct.open(f"http://{host}:{31379 + METRICS_PORT_OFFSET}/metrics") as page:
                     samples = re.findall(r"^(quorate_claim_\S+) (\S+)$", page.read().decode(), re.M)
