@@ -66,6 +66,8 @@ BackupEvent ContinuousBackup::observe() {
 }
 
 void ContinuousBackup::decided(const BackupRun& state, std::span<const RuleId> rules) {
+    is_resumed_ = state.chain.is_resumed;
+    spool_is_unchecked_ |= is_resumed_;
     report_.progress.drilled_at = drill_.succeeded_at();
     report_.progress.drill_trouble = drill_.trouble();
     const bool is_away = state.retry.store.failures > 0 ||
@@ -195,10 +197,15 @@ BackupOutcome ContinuousBackup::read_member() {
     if (const auto* no = std::get_if<Refused>(&answer); no && no->refusal == Refusal::compacted)
         return BackupOutcome::compacted;
     if (next == nullptr) return fail_with("did not return the latest changes");
-    if (status.answers && status.revision < tail_->reached()) {
+    // A chain that waits for the switch may have writes that the cluster has lost.
+    const Revision backed_up =
+        std::max(tail_->reached(), (next_tail_ ? next_tail_ : tail_)->reached());
+    if (status.answers && status.revision < backed_up) {
         fail_with("is at an older revision than the backup");
         return BackupOutcome::member_behind;
     }
+    if (!is_resumed_ && !tail_->is_continued_by(next->changes))
+        differs_at_ = {origin.epoch, tail_->reached()};
     if (!tail_->take(client, std::move(next->changes), read_until))
         return BackupOutcome::rolled_back;
     return confirm(status, was_cut_short({.planned = during,
@@ -263,6 +270,7 @@ BackupOutcome ContinuousBackup::resume() {
 
 BackupOutcome ContinuousBackup::follow(Tail tail) {
     tail_ = std::move(tail);
+    differs_at_ = {};
     stored_ = tail_->written();
     const Manifest& snapshot = tail_->snapshot();
     RunProgress& progress = report_.progress;
@@ -279,20 +287,21 @@ BackupOutcome ContinuousBackup::follow(Tail tail) {
 
 ContinuousBackup::Work ContinuousBackup::send_spool() {
     const Revision written = tail_ ? tail_->written() : Revision{};
-    return [this, tail = tail_, written]() -> Conclusion {
-        if (!store_) {
-            auto opened = store::open_store(options_.store);
-            if (!opened) return failing(BackupTask::send_spool, opened.error());
-            store_ = std::move(*opened);
-        }
-        const auto sent = spool_.send(*store_, tail ? tail->snapshot().name : "");
-        if (!sent) return failing(BackupTask::send_spool, sent.error());
-        return [this, tail, written, sent] {
+    return [this, tail = tail_, written,
+            compares = std::exchange(spool_is_unchecked_, is_resumed_)]() -> Conclusion {
+        const auto sent = [&]() -> Result<Spool::Sent> {
+            if (!store_) store_ = QUORATE_TRY(store::open_store(options_.store));
+            return spool_.send(*store_, tail ? tail->snapshot().name : "", compares);
+        }();
+        return [this, tail, written, compares, sent] {
+            if (!sent) spool_is_unchecked_ |= compares;
+            if (!sent) return report_.failed(BackupTask::send_spool, sent.error());
             for (const Failure& left : sent->left)
                 report_.warn_once(left);
             report_.progress.stored_bytes += sent->size;
             if (tail == tail_) stored_ = written;
             return sent->lacks_snapshot ? BackupOutcome::snapshot_gone
+                   : sent->contradicts  ? BackupOutcome::rolled_back
                    : sent->has_hole     ? BackupOutcome::damaged
                                         : BackupOutcome::done;
         };
@@ -324,7 +333,9 @@ ContinuousBackup::Work ContinuousBackup::look_up() {
         return [this, newest, tail = std::make_shared<TailWriter>(std::move(*found))] {
             if (!options_.rules.snapshots_only)
                 report_.print(chain_text(*tail, ": continuing from revision "));
-            if (tail_ && tail_->join(*newest)) return BackupOutcome::same_chain;
+            // What the store has beyond this run's own changes was not compared with the member.
+            if (tail_ && newest->revision <= stored_ && tail_->join(*newest))
+                return BackupOutcome::same_chain;
             next_tail_ = tail;
             return BackupOutcome::done;
         };
@@ -332,12 +343,12 @@ ContinuousBackup::Work ContinuousBackup::look_up() {
 }
 
 ContinuousBackup::Work ContinuousBackup::take_snapshot() {
-    return [this, source = source_]() -> Conclusion {
+    return [this, source = source_, differs_at = differs_at_]() -> Conclusion {
         etcd::Client& client = *source.member.client;
         const auto workplace = room_for(client.status(member_deadline).db_size.value);
         if (!workplace) return failing(BackupTask::take_snapshot, workplace.error());
         auto taken = backup::take_snapshot(client, source.member.origin, *store_, *workplace,
-                                           source.protection);
+                                           source.protection, differs_at);
         if (!taken) return failing(BackupTask::take_snapshot, taken.error());
         auto tail = std::make_shared<TailWriter>(std::move(*taken), source.protection);
         return [this, tail] {

@@ -181,7 +181,8 @@ Result<std::string> read_small(store::ObjectStore& store, const std::string& nam
 // `member`: to compare the file with; null: none runs.
 Result<NewSnapshot> put_snapshot(const fs::path& db, etcd::Client* member, Manifest manifest,
                                  store::ObjectStore& store, const Protection& protection,
-                                 const std::vector<StoredBackup>& before) {
+                                 const std::vector<StoredBackup>& before,
+                                 HistoryPosition differs_at = {}) {
     std::error_code error;
     manifest.db_size = fs::file_size(db, error) - etcd::snapshot_trailer_size;
     if (error) return failed("read", error.value(), db);
@@ -192,7 +193,7 @@ Result<NewSnapshot> put_snapshot(const fs::path& db, etcd::Client* member, Manif
     manifest.name = utc_stamp_ms(manifest.taken_at) + "-r" +
                     std::to_string(content.revision.value) + "-" + timeline_tag(owner.timeline);
     manifest.ancestry = completed(ancestry_in(content.ancestry, owner.lineage, owner.epoch), owner);
-    manifest.behind = later_state_of(before, owner, content.revision);
+    manifest.behind = later_state_of(before, owner, content.revision, differs_at);
     auto log = QUORATE_TRY(revisions::read_log_hash(db));
     if (member != nullptr) {
         const auto proof = QUORATE_TRY(prove(*member, log, content, manifest.origin.member));
@@ -223,7 +224,7 @@ Result<NewSnapshot> put_snapshot(const fs::path& db, etcd::Client* member, Manif
 
 Result<NewSnapshot> take_snapshot(etcd::Client& member, const Origin& origin,
                                   store::ObjectStore& store, const fs::path& workplace,
-                                  const Protection& protection) {
+                                  const Protection& protection, HistoryPosition differs_at) {
     const auto before = QUORATE_TRY(survey(store, protection));
     Manifest manifest;
     manifest.taken_at = clock::wall();
@@ -238,7 +239,8 @@ Result<NewSnapshot> take_snapshot(etcd::Client& member, const Origin& origin,
     const auto saved = member.snapshot(raw.path(), transfer_deadline);
     if (!std::holds_alternative<Bytes>(saved))
         return tl::unexpected(failure_of(saved, origin.member));
-    return put_snapshot(raw.path(), &member, std::move(manifest), store, protection, before);
+    return put_snapshot(raw.path(), &member, std::move(manifest), store, protection, before,
+                        differs_at);
 }
 
 Result<NewSnapshot> take_snapshot(const fs::path& db, const Origin& origin,

@@ -77,10 +77,12 @@ struct NewSnapshot {
 // Takes one from a member that runs, and leaves out what was deleted and only waits in free pages.
 // `workplace`: a directory with room for the whole database. Refused: the copy holds other data
 // than the member says that it has, or it would be the plain one in a store of encrypted
-// snapshots; nothing was kept.
+// snapshots; nothing was kept. `differs_at`: as for later_state_of()
+// (core/rules/backup/choice.hpp).
 Result<NewSnapshot> take_snapshot(etcd::Client& member, const Origin& origin,
                                   store::ObjectStore& store, const std::filesystem::path& workplace,
-                                  const Protection& protection = {});
+                                  const Protection& protection = {},
+                                  HistoryPosition differs_at = {});
 
 // The same from the file of a plain snapshot, without a member to compare it with.
 Result<NewSnapshot> take_snapshot(const std::filesystem::path& db, const Origin& origin,

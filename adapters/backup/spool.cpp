@@ -93,10 +93,14 @@ std::optional<Piece> spooled_piece(const store::Object& object, const std::strin
 }
 
 // By snapshot, the oldest first.
-std::map<std::string, std::vector<Piece>> pieces_in(store::ObjectStore& files) {
-    std::map<std::string, std::vector<Piece>> all;
-    const auto objects = files.objects();
-    if (!objects) return all;
+using Pieces = std::map<std::string, std::vector<Piece>>;
+
+// None, if the store refuses to be listed.
+Result<Pieces> pieces_in(store::ObjectStore& store) {
+    Pieces all;
+    const auto objects = store.objects();
+    if (!objects && objects.error().kind == FailureKind::refused) return all;
+    if (!objects) return tl::unexpected(objects.error());
     for (const store::Object& object : *objects) {
         const std::string snapshot = snapshot_before(object.name);
         if (auto piece = spooled_piece(object, snapshot))
@@ -106,6 +110,39 @@ std::map<std::string, std::vector<Piece>> pieces_in(store::ObjectStore& files) {
         std::sort(pieces.begin(), pieces.end(),
                   [](const Piece& a, const Piece& b) { return a.first < b.first; });
     return all;
+}
+
+// The records of each revision.
+Result<std::map<Revision, std::string>> records_in(store::ObjectStore& store, const Piece& piece) {
+    std::map<Revision, std::string> records;
+    revisions::LeaseTimes ignored;
+    const auto add = [&](const etcd::Change& change) { records[change.revision] += change.record; };
+    QUORATE_TRY(read_piece(store, piece, {}, add, ignored));
+    return records;
+}
+
+// `stored`: the pieces that `store` has of the same snapshot.
+Result<bool> contradicts(store::ObjectStore& files, const Piece& piece, store::ObjectStore& store,
+                         const std::vector<Piece>& stored) {
+    if (piece.first == Revision{}) return false;
+    for (const Piece& other : stored) {
+        if (other.object == piece.object || other.last < piece.first || other.first > piece.last)
+            continue;
+        if (piece.encrypted) return true;
+        const auto theirs = records_in(store, other);
+        // A damaged piece is no evidence.
+        if (!theirs && theirs.error().kind == FailureKind::refused) continue;
+        if (!theirs) return tl::unexpected(theirs.error());
+        const auto own = QUORATE_TRY(records_in(files, piece));
+        for (const auto& [revision, records] : own)
+            if (theirs->contains(revision) && theirs->at(revision) != records) return true;
+    }
+    return false;
+}
+
+bool has_file_of(const fs::path& directory, const std::string& snapshot) {
+    return std::ranges::any_of(names_in(directory).value_or(std::vector<std::string>()),
+                               [&](const auto& name) { return snapshot_before(name) == snapshot; });
 }
 
 class StoreWithSpool final : public store::ObjectStore {
@@ -164,9 +201,10 @@ Result<std::unique_ptr<store::ObjectStore>> Spool::open() const {
 
 std::uint64_t Spool::size() const { return allocated_below(pieces_).value_or(0); }
 
-Result<Spool::Sent> Spool::send(store::ObjectStore& to, const std::string& snapshot) const {
+Result<Spool::Sent> Spool::send(store::ObjectStore& to, const std::string& snapshot,
+                                bool compares) const {
     const auto files = store::open_store(pieces_);
-    auto all = files ? pieces_in(**files) : std::map<std::string, std::vector<Piece>>();
+    Pieces all = files ? pieces_in(**files).value_or(Pieces()) : Pieces();
     if (!snapshot.empty()) all[snapshot];  // also without pieces
     Sent sent;
     for (const auto& [base, pieces] : all) {
@@ -185,12 +223,30 @@ Result<Spool::Sent> Spool::send(store::ObjectStore& to, const std::string& snaps
                                      "changes after " + base});
             continue;
         }
+        Pieces stored;
+        bool differs = false;
+        if (!pieces.empty() && (compares || base != snapshot)) {
+            stored = QUORATE_TRY(pieces_in(to));
+            differs = has_file_of(set_aside_, base);
+        }
         for (const Piece& piece : pieces) {
             const fs::path file = pieces_ / piece.object;
             if (auto good = check(**files, piece); !good) {
                 sent.left.push_back(good.error());
                 sent.has_hole |= base == snapshot;
                 static_cast<void>(move_durably(file, file.string() + ".damaged").has_value());
+                continue;
+            }
+            if (!differs) differs = QUORATE_TRY(contradicts(**files, piece, to, stored[base]));
+            if (differs) {
+                QUORATE_TRY(make_directory(set_aside_));
+                QUORATE_TRY(move_durably(file, set_aside_ / piece.object));
+                sent.contradicts |= base == snapshot;
+                sent.left.push_back(
+                    {FailureKind::refused,
+                     "were set aside in " + set_aside_.string() +
+                         ", because the store has other objects for their revisions",
+                     "changes after " + base});
                 continue;
             }
             const auto size = QUORATE_TRY(copy(**files, piece.object, to));

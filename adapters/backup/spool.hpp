@@ -24,7 +24,10 @@ struct SpoolLimits {
 class Spool {
   public:
     explicit Spool(const std::filesystem::path& directory, const SpoolLimits& limits = {})
-        : pieces_(directory / "pieces"), position_(directory / "position.json"), limits_(limits) {}
+        : pieces_(directory / "pieces"),
+          set_aside_(directory / "other-history"),
+          position_(directory / "position.json"),
+          limits_(limits) {}
 
     // Deletes what a program that was killed has left half-written. Not while one writes.
     void tidy() const;
@@ -37,12 +40,19 @@ class Spool {
         std::uint64_t size = 0;       // in bytes
         bool lacks_snapshot = false;  // the one that was named is not in the store
         bool has_hole = false;        // a file with changes after that snapshot could not be read
+        bool contradicts = false;     // changes after that snapshot were set aside
         // What stays here, and why. Files that cannot be read are renamed to NAME.damaged.
         std::vector<Failure> left;
     };
     // Copies to the store all pieces whose snapshot it has, the oldest first, and deletes them
     // here. The others wait for two weeks. `snapshot`: is looked for in any case; empty: none.
-    Result<Sent> send(store::ObjectStore& to, const std::string& snapshot) const;
+    //
+    // If the cluster has gone back, the store has other changes for the same revisions, and a
+    // restore would mix two histories. Such a piece, and all later ones of its snapshot, move to
+    // the directory `other-history`. Encrypted pieces cannot be compared, so a shared revision is
+    // enough for that. The comparison costs a listing; for `snapshot` it needs `compares`.
+    Result<Sent> send(store::ObjectStore& to, const std::string& snapshot,
+                      bool compares = false) const;
 
     // `store` as it would read after send(). Changes neither side, so it also works for a store
     // that is read-only, or only a copy of the one that these pieces wait for.
@@ -56,6 +66,7 @@ class Spool {
 
   private:
     std::filesystem::path pieces_;
+    std::filesystem::path set_aside_;
     std::filesystem::path position_;
     SpoolLimits limits_;
 };

@@ -72,10 +72,14 @@ Revision TailWriter::written() const {
     return pending_.empty() ? reached_ : Revision{pending_.front().revision.value - 1};
 }
 
+bool TailWriter::is_continued_by(const std::vector<etcd::Change>& changes) const {
+    return last_.is_still(std::span(
+        changes.begin(), std::ranges::upper_bound(changes, reached_, {}, &etcd::Change::revision)));
+}
+
 bool TailWriter::take(etcd::Client& member, std::vector<etcd::Change> changes, Instant until) {
-    const auto fresh = std::find_if(changes.begin(), changes.end(),
-                                    [&](const auto& change) { return change.revision > reached_; });
-    if (!last_.is_still(std::span(changes.begin(), fresh))) return false;
+    if (!is_continued_by(changes)) return false;
+    const auto fresh = std::ranges::upper_bound(changes, reached_, {}, &etcd::Change::revision);
     pending_until_ = until;
     std::set<std::int64_t> leases = std::exchange(unanswered_leases_, {});
     for (auto change = fresh; change != changes.end(); ++change) {

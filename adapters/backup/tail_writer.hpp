@@ -58,6 +58,8 @@ class TailWriter {
     Instant read_until() const { return pending_until_; }     // all changes before it were taken
     Instant written_until() const { return written_until_; }  // all changes before it were written
 
+    // `changes`: from `reached` on. False: the member has other changes at that revision.
+    bool is_continued_by(const std::vector<etcd::Change>& changes) const;
     // `changes`: from `reached` on, all that were made before `until`. False: the cluster's history
     // is not the one that was written here, as after a restore.
     bool take(etcd::Client& member, std::vector<etcd::Change> changes,

@@ -426,7 +426,8 @@ class BackupWorld final : BackupPorts {
         const auto id = store_.newest_of(program_.timeline);
         if (!id || store_.chains[*id].lacks_piece) return no_chain;
         const StoredChain& found = store_.chains[*id];
-        if (auto& own = program_.chain; own && own->id == *id && own->began <= found.reached)
+        if (auto& own = program_.chain;
+            own && own->id == *id && own->began <= found.reached && found.reached <= own->written)
             return same_chain;
         program_.next_chain = Chain{*id, 0, found.reached, found.reached, {}, found.taken_at};
         return done;

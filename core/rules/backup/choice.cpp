@@ -392,7 +392,10 @@ std::optional<std::size_t> left_history(Store store, const BackupOwner& cluster)
     return std::nullopt;
 }
 
-HistoryPosition later_state_of(Store store, const BackupOwner& owner, Revision snapshot) {
+HistoryPosition later_state_of(Store store, const BackupOwner& owner, Revision snapshot,
+                               HistoryPosition differs_at) {
+    if (differs_at != HistoryPosition{} && differs_at.epoch == owner.epoch)
+        snapshot = std::min(snapshot, Revision{differs_at.revision.value - 1});
     HistoryPosition latest;
     for (const StoredBackup& one : store)
         if (one.owner.lineage == owner.lineage && one.owner.signer == owner.signer &&

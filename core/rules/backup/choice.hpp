@@ -88,8 +88,9 @@ std::optional<std::size_t> left_history(std::span<const StoredBackup> store,
                                         const BackupOwner& cluster);
 
 // StoredBackup::behind for a new snapshot. `store`: as it was before the snapshot was begun.
+// `differs_at`: where the member was found to have other changes than the store; zero: nowhere.
 HistoryPosition later_state_of(std::span<const StoredBackup> store, const BackupOwner& owner,
-                               Revision snapshot);
+                               Revision snapshot, HistoryPosition differs_at = {});
 
 // A revision that the volumes of `cluster` must have, unless they went back; 0: the store shows
 // none. It is the newest of their timeline, or of a later epoch of the same cluster: the record may
