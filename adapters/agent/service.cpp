@@ -72,11 +72,30 @@ struct Service::Shared {
         if (asked.renews_evidence) checks->renew();
         const auto stalled = disk.stalled_for(disk::running_wal_of({config.paths.volume}));
         if (asked.renews_evidence && !stalled) checks->await_renewal();
+        return known_status(asked.renews_evidence, stalled);
+    }
+
+    questions::MemberService serving() {
+        const auto status = known_status(false, std::nullopt);
+        questions::MemberService service;
+        if (status && status->self.ready && status->self.role == Role::voter)
+            service = {status->self.member_id, status->view.voters};
+        if (status && service.voters == 0) {
+            service.denies_agent = status->self.agent->denies_agent;
+            for (const Finding& finding : status->view.diagnosis.findings)
+                if (finding.replica == config.self && service.trouble.empty())
+                    service.trouble = finding.what;
+        }
+        return service;
+    }
+
+    // `stalled`: for how long a write to etcd's disk has been hanging.
+    std::optional<AgentStatus> known_status(bool with_evidence, std::optional<Span> stalled) {
         const std::lock_guard guard(mutex);
         StatusExtras now = extras;
         now.quota = quota_in_force(config.extra_arguments);
         now.snapshot_count = config.snapshot_count;
-        if (asked.renews_evidence) now.evidence = checks->evidence();
+        if (with_evidence) now.evidence = checks->evidence();
         now.disk_stalls = stalled.has_value();
         if (stalled && first_unready(now.problems) == nullptr)
             now.problems.emplace_back(causes::disk_hangs(config)).since = clock::wall() - *stalled;
@@ -207,6 +226,7 @@ Result<std::unique_ptr<Service>> Service::start(const AgentConfig& config, Claim
     shared->post = std::move(post);
     Shared* raw = shared.get();
     const questions::AgentAnswers answers{.status = std::bind_front(&Shared::status, raw),
+                                          .serving = std::bind_front(&Shared::serving, raw),
                                           .recovery_plan = std::bind_front(&Shared::plan, raw),
                                           .approve = std::bind_front(&Shared::approved, raw),
                                           .request = std::bind_front(&Shared::request, raw),

@@ -31,6 +31,7 @@ grpc::ChannelArguments channel_arguments() {
     // etcd is never behind a proxy. A proxy in the environment is for other programs.
     arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
     arguments.SetInt(GRPC_ARG_SERVICE_CONFIG_DISABLE_RESOLUTION, 1);
+    arguments.SetInt(GRPC_ARG_ENABLE_CHANNELZ, 0);  // statistics that nothing reads
     // Callers ask again anyway. gRPC's own retries abort the process when a stream ends without a
     // status, as the streams of a member that hung do (grpc issue 34683).
     arguments.SetInt(GRPC_ARG_ENABLE_RETRIES, 0);

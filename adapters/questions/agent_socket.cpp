@@ -125,6 +125,9 @@ struct AgentSocket::Running {
     void answer(const Status& asked, const http::Respond& respond) {
         reply_soon(respond, [this, asked] { return reply_of<Status>(answers.status(asked)); });
     }
+    void answer(const Serving&, const http::Respond& respond) {
+        respond({200, reply_of<Serving>(answers.serving())});
+    }
     void answer(const RecoveryPlan&, const http::Respond& respond) {
         reply_soon(respond, [this] { return reply_of<RecoveryPlan>(answers.recovery_plan()); });
     }

@@ -24,6 +24,16 @@ struct JsonFields<questions::Status> {
 };
 
 template <>
+struct JsonFields<questions::MemberService> {
+    static void of(auto& field, auto& x) {
+        field("voter", x.voter);
+        field("voters", x.voters);
+        field("trouble", x.trouble);
+        field("denies_agent", x.denies_agent);
+    }
+};
+
+template <>
 struct JsonFields<questions::EtcdLog> {
     static void of(auto& field, auto& x) { field("lines", x.lines); }
 };

@@ -57,6 +57,7 @@ template Result<SalvagedBytes::Answer> ask(Line&, const SalvagedBytes&);
 template Result<Certificates::Answer> ask(Line&, const Certificates&);
 template Result<RenewCertificates::Answer> ask(Line&, const RenewCertificates&);
 template Result<Status::Answer> ask(Line&, const Status&);
+template Result<Serving::Answer> ask(Line&, const Serving&);
 template Result<Request::Answer> ask(Line&, const Request&);
 template Result<Cancel::Answer> ask(Line&, const Cancel&);
 template Result<RecoveryPlan::Answer> ask(Line&, const RecoveryPlan&);

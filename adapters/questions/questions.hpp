@@ -174,6 +174,20 @@ struct Status {
     bool renews_evidence = false;  // runs the checks of the claims first, as for a person
 };
 
+struct MemberService {
+    MemberId voter;  // the agent's member, while it serves as a voter; otherwise 0
+    std::uint32_t voters = 0;
+    std::string trouble = {};   // of a replica that is not ready; empty: none is known
+    bool denies_agent = false;  // and serves its other clients
+};
+
+// What a server asks its agent every second. Unlike Status, it syncs nothing on etcd's disk.
+struct Serving {
+    static constexpr const char* name = "serving";
+    static constexpr Span work = Status::work;
+    using Answer = MemberService;
+};
+
 // How long an agent lets a caller wait for the record. By default the core drops a request that it
 // could not write a little earlier, so that the caller gets a clear refusal.
 inline constexpr Span request_patience = seconds(35);
@@ -226,6 +240,7 @@ struct DecisionsAfter {
     EventSeq event;
 };
 
-using AgentQuestion = std::variant<Status, Request, Cancel, RecoveryPlan, Approve, DecisionsAfter>;
+using AgentQuestion =
+    std::variant<Status, Serving, Request, Cancel, RecoveryPlan, Approve, DecisionsAfter>;
 
 }  // namespace quorate::questions

@@ -9,6 +9,7 @@
 #include "adapters/base/reserve.hpp"
 #include "adapters/base/warn.hpp"
 #include "adapters/places/machine/generations.hpp"
+#include "adapters/questions/agent_socket.hpp"
 #include "adapters/questions/ask_status.hpp"
 
 namespace quorate::servers {
@@ -77,16 +78,8 @@ void AgentKeeper::read_settings() { agent_.program() = agent_program(layout_, se
 
 void AgentKeeper::probe() {
     tasks_.run([this] {
-        Service service;
-        const auto status = agent::ask_status(layout_, self_);
-        if (status && status->self.ready && status->self.role == agent::Role::voter)
-            service = {status->self.member_id, status->view.voters};
-        if (status && service.voters == 0) {
-            service.denies_agent = status->self.agent->denies_agent;
-            for (const Finding& finding : status->view.diagnosis.findings)
-                if (finding.replica == self_ && service.trouble.empty())
-                    service.trouble = finding.what;
-        }
+        questions::AgentLine line(layout_.of_replica(self_).socket(self_));
+        const auto service = ask(line, questions::Serving{}).value_or(questions::MemberService());
         return std::function<void()>([this, service] {
             hooks_.probed(service);
             // Until this server is an acceptor, the record survives fewer failures than etcd.

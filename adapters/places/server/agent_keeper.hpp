@@ -8,6 +8,7 @@
 #include "adapters/base/loop.hpp"
 #include "adapters/machine/layout.hpp"
 #include "adapters/process/keeper.hpp"
+#include "adapters/questions/questions.hpp"
 
 namespace quorate::servers {
 
@@ -18,16 +19,10 @@ process::KeptProgram own_child(std::string name, std::vector<std::string> verb,
 
 class AgentKeeper {
   public:
-    struct Service {
-        MemberId voter;  // the own member, while it serves as a voter; otherwise 0
-        std::uint32_t voters = 0;
-        std::string trouble = {};   // of a replica that is not ready; empty: none is known
-        bool denies_agent = false;  // and serves its other clients
-    };
-    // The last Service is no older than this: a pause, a probe that times out, and a margin.
+    // The last answer is no older than this: a pause, a probe that times out, and a margin.
     static constexpr Span service_age_max = seconds(4);
     struct Hooks {
-        std::function<void(const Service&)> probed;  // about once a second
+        std::function<void(const questions::MemberService&)> probed;  // about once a second
         std::function<void(const std::string& line)> print_line;
     };
 

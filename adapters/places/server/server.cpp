@@ -79,8 +79,9 @@ class Server {
           replication_(loop_, layout_, local_,
                        {[this] { follow(); }, [this] { removed(); }, printer()}),
           door_(loop_, layout_, local_, replication_, {[this] { return serves_; }, printer()}),
-          keeper_(loop_, layout_, local_.self.replica,
-                  {[this](const AgentKeeper::Service& service) { probed(service); }, printer()}),
+          keeper_(
+              loop_, layout_, local_.self.replica,
+              {[this](const questions::MemberService& service) { probed(service); }, printer()}),
           migration_(loop_, own_child("the process of the migration", {"migrate", "run"}, layout_),
                      {.warn = printer(), .changed = [this] { tend_children(); }}),
           pause_watch_(loop_) {}
@@ -301,7 +302,7 @@ class Server {
             if (!followed) print(text_of(followed.error()));
     }
 
-    void probed(const AgentKeeper::Service& service) {
+    void probed(const questions::MemberService& service) {
         serves_ = service.voter != MemberId{};
         tend_reserve();
         replication_.note_voter(service.voter);
