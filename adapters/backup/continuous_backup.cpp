@@ -180,6 +180,7 @@ BackupOutcome ContinuousBackup::read_member() {
     if (is_other_cluster(tail_->snapshot().origin, origin)) return BackupOutcome::other_cluster;
     const Span during = stop_requested_ != 0 ? last_read : one_read;
     const Instant began = clock::since_boot();
+    const Instant read_from = clock::wall();
     auto answer = client.changes_after(tail_->reached(), during);
     const Instant read_until = clock::wall();
     const Span took = clock::since_boot() - began;
@@ -197,6 +198,13 @@ BackupOutcome ContinuousBackup::read_member() {
     if (const auto* no = std::get_if<Refused>(&answer); no && no->refusal == Refusal::compacted)
         return BackupOutcome::compacted;
     if (next == nullptr) return fail_with("did not return the latest changes");
+    // Unlike the member's own revision, this one covers all that a client was acknowledged.
+    const auto read = status.serves ? client.committed_revision(member_deadline) : Unknown{};
+    const auto* committed = std::get_if<Revision>(&read);
+    if (committed != nullptr && *committed < tail_->reached()) {
+        differs_at_ = {origin.epoch, Revision{committed->value + 1}};
+        return BackupOutcome::rolled_back;
+    }
     // A chain that waits for the switch may have writes that the cluster has lost.
     const Revision backed_up =
         std::max(tail_->reached(), (next_tail_ ? next_tail_ : tail_)->reached());
@@ -206,7 +214,11 @@ BackupOutcome ContinuousBackup::read_member() {
     }
     if (!is_resumed_ && !tail_->is_continued_by(next->changes))
         differs_at_ = {origin.epoch, tail_->reached()};
-    if (!tail_->take(client, std::move(next->changes), read_until))
+    // A change that the watch has just missed may have been acknowledged before its end.
+    const Revision last = next->changes.empty() ? tail_->reached() : next->changes.back().revision;
+    const Instant complete_until =
+        committed != nullptr && last >= *committed ? read_until : std::min(read_from, read_until);
+    if (!tail_->take(client, std::move(next->changes), read_until, complete_until))
         return BackupOutcome::rolled_back;
     return confirm(status, was_cut_short({.planned = during,
                                           .took = took,
@@ -270,7 +282,6 @@ BackupOutcome ContinuousBackup::resume() {
 
 BackupOutcome ContinuousBackup::follow(Tail tail) {
     tail_ = std::move(tail);
-    differs_at_ = {};
     stored_ = tail_->written();
     const Manifest& snapshot = tail_->snapshot();
     RunProgress& progress = report_.progress;
@@ -300,6 +311,8 @@ ContinuousBackup::Work ContinuousBackup::send_spool() {
                 report_.warn_once(left);
             report_.progress.stored_bytes += sent->size;
             if (tail == tail_) stored_ = written;
+            if (sent->differs_at != Revision{})
+                differs_at_ = {tail->snapshot().origin.epoch, sent->differs_at};
             return sent->lacks_snapshot ? BackupOutcome::snapshot_gone
                    : sent->contradicts  ? BackupOutcome::rolled_back
                    : sent->has_hole     ? BackupOutcome::damaged
@@ -310,8 +323,9 @@ ContinuousBackup::Work ContinuousBackup::send_spool() {
 
 // A snapshot of a large database takes long, so a restart or a new leader goes on without one.
 ContinuousBackup::Work ContinuousBackup::look_up() {
-    return [this, source = source_]() -> Conclusion {
+    return [this, source = source_, differs = differs_at_ != HistoryPosition{}]() -> Conclusion {
         const Conclusion none = [] { return BackupOutcome::no_chain; };
+        if (differs) return none;
         auto listed = list_snapshots(*store_);
         // If the store refuses everything, the snapshot says so.
         if (!listed && listed.error().kind == FailureKind::refused) return none;
@@ -358,6 +372,7 @@ ContinuousBackup::Work ContinuousBackup::take_snapshot() {
             else
                 report_.print(chain_text(*tail, ": revision "));
             report_.progress.stored_bytes += tail->snapshot().size;
+            differs_at_ = {};
             next_tail_ = tail;
             return BackupOutcome::done;
         };

@@ -95,13 +95,9 @@ std::optional<Piece> spooled_piece(const store::Object& object, const std::strin
 // By snapshot, the oldest first.
 using Pieces = std::map<std::string, std::vector<Piece>>;
 
-// None, if the store refuses to be listed.
-Result<Pieces> pieces_in(store::ObjectStore& store) {
+Pieces pieces_among(const std::vector<store::Object>& objects) {
     Pieces all;
-    const auto objects = store.objects();
-    if (!objects && objects.error().kind == FailureKind::refused) return all;
-    if (!objects) return tl::unexpected(objects.error());
-    for (const store::Object& object : *objects) {
+    for (const store::Object& object : objects) {
         const std::string snapshot = snapshot_before(object.name);
         if (auto piece = spooled_piece(object, snapshot))
             all[snapshot].push_back(std::move(*piece));
@@ -121,23 +117,44 @@ Result<std::map<Revision, std::string>> records_in(store::ObjectStore& store, co
     return records;
 }
 
-// `stored`: the pieces that `store` has of the same snapshot.
-Result<bool> contradicts(store::ObjectStore& files, const Piece& piece, store::ObjectStore& store,
-                         const std::vector<Piece>& stored) {
-    if (piece.first == Revision{}) return false;
-    for (const Piece& other : stored) {
-        if (other.object == piece.object || other.last < piece.first || other.first > piece.last)
+struct Comparison {
+    bool may_mix = false;      // a restore may join the piece with changes of another history
+    Revision differs_at = {};  // zero: no difference was seen
+};
+
+// The writes that a cluster has lost may also follow a later snapshot.
+bool is_later_in_timeline(const std::string& snapshot, const std::string& than) {
+    const auto later = snapshot_of(snapshot), earlier = snapshot_of(than);
+    return later && earlier && snapshot > than &&
+           later->parts.timeline_tag == earlier->parts.timeline_tag;
+}
+
+// `piece` is in `files`; `stored` are the pieces of `store`.
+Result<Comparison> compare_with_store(store::ObjectStore& files, const Piece& piece,
+                                      store::ObjectStore& store, const Pieces& stored) {
+    const std::string base = snapshot_before(piece.object);
+    const auto overlaps = [&](const Piece& other) {
+        return piece.first != Revision{} && other.object != piece.object &&
+               other.last >= piece.first && other.first <= piece.last;
+    };
+    for (const auto& [snapshot, pieces] : stored) {
+        if (snapshot != base && (piece.encrypted || !is_later_in_timeline(snapshot, base)))
             continue;
-        if (piece.encrypted) return true;
-        const auto theirs = records_in(store, other);
-        // A damaged piece is no evidence.
-        if (!theirs && theirs.error().kind == FailureKind::refused) continue;
-        if (!theirs) return tl::unexpected(theirs.error());
-        const auto own = QUORATE_TRY(records_in(files, piece));
-        for (const auto& [revision, records] : own)
-            if (theirs->contains(revision) && theirs->at(revision) != records) return true;
+        for (const Piece& other : pieces) {
+            if (!overlaps(other)) continue;
+            if (piece.encrypted) return Comparison{.may_mix = true};
+            const auto theirs = records_in(store, other);
+            if (!theirs && theirs.error().kind != FailureKind::refused)
+                return tl::unexpected(theirs.error());
+            if (!theirs && snapshot == base) return Comparison{.may_mix = true};
+            const auto own = records_in(files, piece);
+            if (!theirs || !own) continue;
+            for (const auto& [revision, records] : *own)
+                if (theirs->contains(revision) && theirs->at(revision) != records)
+                    return Comparison{true, revision};
+        }
     }
-    return false;
+    return Comparison{};
 }
 
 bool has_file_of(const fs::path& directory, const std::string& snapshot) {
@@ -157,9 +174,10 @@ class StoreWithSpool final : public store::ObjectStore {
         std::set<std::string> stored;
         for (const store::Object& one : *all)
             stored.insert(one.name);
+        const auto agreeing = QUORATE_TRY(agreeing_with(pieces_among(*all), pieces_among(spooled)));
         for (const store::Object& one : spooled) {
             const std::string snapshot = snapshot_before(one.name);
-            if (!spooled_piece(one, snapshot) || stored.contains(one.name) ||
+            if (!agreeing.contains(one.name) || stored.contains(one.name) ||
                 !stored.contains(manifest_object(snapshot)))
                 continue;
             waiting_.insert(one.name);
@@ -178,6 +196,18 @@ class StoreWithSpool final : public store::ObjectStore {
     Result<void> remove(const std::string& name) override { return store_->remove(name); }
 
   private:
+    // The names of the pieces that Spool::send() would not set aside.
+    Result<std::set<std::string>> agreeing_with(const Pieces& stored, const Pieces& spooled) {
+        std::set<std::string> names;
+        for (const auto& [snapshot, pieces] : spooled)
+            for (const Piece& piece : pieces) {
+                const auto found = QUORATE_TRY(compare_with_store(*spool_, piece, *store_, stored));
+                if (found.may_mix) break;
+                names.insert(piece.object);
+            }
+        return names;
+    }
+
     std::unique_ptr<ObjectStore> store_;
     std::unique_ptr<ObjectStore> spool_;
     std::set<std::string> waiting_;  // listed, and only in the spool
@@ -204,7 +234,7 @@ std::uint64_t Spool::size() const { return allocated_below(pieces_).value_or(0);
 Result<Spool::Sent> Spool::send(store::ObjectStore& to, const std::string& snapshot,
                                 bool compares) const {
     const auto files = store::open_store(pieces_);
-    Pieces all = files ? pieces_in(**files).value_or(Pieces()) : Pieces();
+    Pieces all = files ? (*files)->objects().map(pieces_among).value_or(Pieces()) : Pieces();
     if (!snapshot.empty()) all[snapshot];  // also without pieces
     Sent sent;
     for (const auto& [base, pieces] : all) {
@@ -226,7 +256,11 @@ Result<Spool::Sent> Spool::send(store::ObjectStore& to, const std::string& snaps
         Pieces stored;
         bool differs = false;
         if (!pieces.empty() && (compares || base != snapshot)) {
-            stored = QUORATE_TRY(pieces_in(to));
+            // Credentials may allow a backup to write only.
+            const auto objects = to.objects();
+            if (!objects && objects.error().kind != FailureKind::refused)
+                return tl::unexpected(objects.error());
+            if (objects) stored = pieces_among(*objects);
             differs = has_file_of(set_aside_, base);
         }
         for (const Piece& piece : pieces) {
@@ -237,7 +271,11 @@ Result<Spool::Sent> Spool::send(store::ObjectStore& to, const std::string& snaps
                 static_cast<void>(move_durably(file, file.string() + ".damaged").has_value());
                 continue;
             }
-            if (!differs) differs = QUORATE_TRY(contradicts(**files, piece, to, stored[base]));
+            if (!differs) {
+                const auto found = QUORATE_TRY(compare_with_store(**files, piece, to, stored));
+                differs = found.may_mix;
+                if (base == snapshot) sent.differs_at = found.differs_at;
+            }
             if (differs) {
                 QUORATE_TRY(make_directory(set_aside_));
                 QUORATE_TRY(move_durably(file, set_aside_ / piece.object));
@@ -265,12 +303,13 @@ std::unique_ptr<store::ObjectStore> Spool::laid_over(
     return std::make_unique<StoreWithSpool>(std::move(store), std::move(*files));
 }
 
-// Not synced: a crash of the machine may lose it, and costs no more than a new snapshot.
+// Not synced: a crash of the machine may lose it, and costs no more than a new snapshot. But
+// from an old position encrypted changes would be read twice, and send() would set them aside.
 void Spool::note(const Position& position) const {
     const WrittenPosition written{position, to_json(position.snapshot)};
     auto file = FileWriter::create(position_, position_.string() + ".new");
     if (file && (*file)->write(json_line(encoded(written))))
-        static_cast<void>((*file)->finish_unsynced().has_value());
+        std::ignore = position.snapshot.encrypted ? (*file)->finish() : (*file)->finish_unsynced();
 }
 
 std::optional<Position> Spool::noted() const {

@@ -41,6 +41,7 @@ class Spool {
         bool lacks_snapshot = false;  // the one that was named is not in the store
         bool has_hole = false;        // a file with changes after that snapshot could not be read
         bool contradicts = false;     // changes after that snapshot were set aside
+        Revision differs_at = {};  // the first revision at which they were seen to differ, or zero
         // What stays here, and why. Files that cannot be read are renamed to NAME.damaged.
         std::vector<Failure> left;
     };
@@ -49,8 +50,9 @@ class Spool {
     //
     // If the cluster has gone back, the store has other changes for the same revisions, and a
     // restore would mix two histories. Such a piece, and all later ones of its snapshot, move to
-    // the directory `other-history`. Encrypted pieces cannot be compared, so a shared revision is
-    // enough for that. The comparison costs a listing; for `snapshot` it needs `compares`.
+    // the directory `other-history`. Where a piece is encrypted or cannot be read, a shared
+    // revision is enough for that. The comparison costs a listing; for `snapshot` it needs
+    // `compares`.
     Result<Sent> send(store::ObjectStore& to, const std::string& snapshot,
                       bool compares = false) const;
 

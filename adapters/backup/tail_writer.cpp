@@ -77,10 +77,12 @@ bool TailWriter::is_continued_by(const std::vector<etcd::Change>& changes) const
         changes.begin(), std::ranges::upper_bound(changes, reached_, {}, &etcd::Change::revision)));
 }
 
-bool TailWriter::take(etcd::Client& member, std::vector<etcd::Change> changes, Instant until) {
+bool TailWriter::take(etcd::Client& member, std::vector<etcd::Change> changes, Instant until,
+                      std::optional<Instant> complete_until) {
     if (!is_continued_by(changes)) return false;
     const auto fresh = std::ranges::upper_bound(changes, reached_, {}, &etcd::Change::revision);
-    pending_until_ = until;
+    piece_time_ = until;
+    pending_until_ = complete_until.value_or(until);
     std::set<std::int64_t> leases = std::exchange(unanswered_leases_, {});
     for (auto change = fresh; change != changes.end(); ++change) {
         if (change->revision.value > reached_.value + 1) return false;
@@ -136,10 +138,10 @@ Result<std::uint64_t> TailWriter::write(store::ObjectStore& to) {
         must_note_users_ = false;
         return 0;
     }
-    const auto size = write_piece(to, snapshot_, pending_, leases_, pending_until_, protection_);
+    const auto size = write_piece(to, snapshot_, pending_, leases_, piece_time_, protection_);
     if (!size) {
         // Perhaps only the answer was lost: then there is an object of this name, for ever.
-        pending_until_ = pending_until_ + milliseconds(1);
+        piece_time_ = piece_time_ + milliseconds(1);
         return size;
     }
     written_until_ = pending_until_;

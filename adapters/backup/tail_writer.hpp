@@ -60,10 +60,11 @@ class TailWriter {
 
     // `changes`: from `reached` on. False: the member has other changes at that revision.
     bool is_continued_by(const std::vector<etcd::Change>& changes) const;
-    // `changes`: from `reached` on, all that were made before `until`. False: the cluster's history
-    // is not the one that was written here, as after a restore.
+    // `changes`: from `reached` on; none was made after `until`, and none is missing that was made
+    // before `complete_until`, by default the same time. False: the cluster's history is not the
+    // one that was written here, as after a restore.
     bool take(etcd::Client& member, std::vector<etcd::Change> changes,
-              Instant until = clock::wall());
+              Instant until = clock::wall(), std::optional<Instant> complete_until = {});
     // To be asked after take(): whether the member's users, roles and switch for authentication are
     // still those of the snapshot. Once they are not, write() leaves a note of it.
     Result<bool> has_users_of(etcd::Client& member);
@@ -112,6 +113,7 @@ class TailWriter {
     std::vector<etcd::Change> pending_;         // taken and not written yet
     std::size_t pending_size_ = 0;              // in bytes
     Instant pending_until_;                     // all changes before it were taken
+    Instant piece_time_;                        // no change that was taken is later
     revisions::LeaseTimes leases_;              // for the next piece
     std::set<std::int64_t> known_leases_;       // some piece has, or gets, their true time
     std::set<std::int64_t> unanswered_leases_;  // are asked for again

@@ -259,6 +259,11 @@ Answer<Done> Client::read_as_new_client(Span deadline) {
     return done(linearizable_read(*wire_->link->another(), deadline_after(deadline)));
 }
 
+Answer<Revision> Client::committed_revision(Span deadline) {
+    return then<Revision>(linearizable_read(*wire_->link, deadline_after(deadline)),
+                          [](const auto& read) { return Revision{read.header().revision()}; });
+}
+
 Answer<std::vector<Alarm>> Client::alarms(Span deadline) {
     return then<std::vector<Alarm>>(
         call(*wire_->link, methods::status, {}, deadline_after(deadline)), alarms_from_wire);

@@ -93,6 +93,8 @@ class Client {
     Answer<StorageStatus> storage(Revision known, Revision newest, Span deadline);
     // A linearizable read over a new connection, which is closed afterwards.
     Answer<Done> read_as_new_client(Span deadline);
+    // By a linearizable read: no write that was acknowledged before the call has a later revision.
+    Answer<Revision> committed_revision(Span deadline);
     // Each opens a new connection to that port and asks something that needs no quorum. A member of
     // another cluster gives wrong_cluster. `environment`: as in PeerRequest.
     Answer<Done> reach_client_port(Span deadline);

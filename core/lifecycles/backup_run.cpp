@@ -32,18 +32,26 @@ bool store_is_free(const Run& now) {
 bool spool_is_due(const Run& now) {
     return now.facts.has_unwritten && is_time(now, now.retry.spool);
 }
+// The store may have another history than a chain that was resumed, and only what goes through the
+// spool is compared with it.
+bool cannot_be_compared(const Run& now) {
+    return now.chain.is_resumed && now.retry.spool.failures > 0;
+}
 bool spool_has_no_room(const Run& now) {
     return now.facts.has_unwritten && now.retry.spool.failures > 0 && !now.has_unsent &&
-           may_write(now);
+           may_write(now) && !cannot_be_compared(now);
 }
-bool all_is_written(const Run& now) { return !now.facts.has_unwritten || now.gives_up; }
+bool all_is_written(const Run& now) {
+    return !now.facts.has_unwritten || now.gives_up || cannot_be_compared(now);
+}
 bool last_send_ended(const Run& now) { return stop_is_requested(now) && !now.store_task; }
 
 // The next chain.
 
 bool has_next_chain(const Run& now) { return now.next_chain.has_value(); }
 bool next_chain_is_reached(const Run& now) {
-    return has_next_chain(now) && (!now.facts.lags_next_chain || now.retry.member.failures > 0);
+    return has_next_chain(now) &&
+           (!now.facts.lags_next_chain || now.retry.member.failures > 0 || cannot_be_compared(now));
 }
 bool may_prepare_chain(const Run& now) { return store_is_free(now) && !has_next_chain(now); }
 bool lacks_look_up(const Run& now) { return now.settings.can_continue && !now.has_looked_up; }

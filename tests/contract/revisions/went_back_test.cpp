@@ -87,6 +87,8 @@ TEST_P(WentBack, LeavesTheLostWritesInTheStoreAndMarksThem) {
     for (int i = 0; i < GetParam(); ++i)
         put("shared");
     await([&] { return is_spooled() && test::text_of(log).find(place) != std::string::npos; });
+    const auto with_spool = Spool(spool).laid_over(*store::open_store(dir / "away"));
+    EXPECT_EQ(stored_backups(*list_snapshots(*with_spool)).front().reach(), lost);
     fs::rename(dir / "away", place);
 
     await([&] { return left_history(stored(), stored().front().owner) == 0U; });

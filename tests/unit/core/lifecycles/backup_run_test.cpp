@@ -156,6 +156,11 @@ TEST_F(AbsentStore, ConfirmsTheChainOfTheSpoolWhenItIsBack) {
     EXPECT_EQ(after({done, done, same_chain, done}), "Q41 Q28 Q27 Q36");
 }
 
+TEST_F(AbsentStore, GetsNoChangePastAFullSpoolBeforeItHasConfirmedTheChain) {
+    change();
+    EXPECT_EQ(after({done, failed, done, same_chain}), "Q24 Q41 Q28 Q25");
+}
+
 TEST_F(AbsentStore, GetsASnapshotWhenItLacksTheChainOfTheSpool) {
     EXPECT_EQ(after({done, done, no_chain, done}), "Q41 Q28 Q27 Q30");
 }
