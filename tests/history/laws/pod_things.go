@@ -55,9 +55,13 @@ func ofNodes() []*Thing {
 
 func ofPodsAndVolumes() []*Thing {
 	return []*Thing{
-		{name: "evict", what: "an autoscaler evicts the pod as soon as its budget allows", source: "gardener/gardener#10619",
+		{name: "evict", what: "an autoscaler tries for a minute to evict the pod", source: "gardener/gardener#10619",
 			apply: eachRuns(`echo '{"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": "'$POD'"}}' >eviction
-				until kubectl create --raw /api/v1/namespaces/$SPACE/pods/$POD/eviction --filename eviction; do sleep 3; done`)},
+				for _ in $(seq 20); do
+					kubectl create --raw /api/v1/namespaces/$SPACE/pods/$POD/eviction --filename eviction 2>refusal && break
+					grep -q TooManyRequests refusal || exit 1
+					sleep 3
+				done`)},
 		{name: "force-delete", what: "the pod is deleted by hand, with --force", source: "coreos/etcd-operator#2118",
 			apply: eachRuns("k delete pod $POD --force")},
 		{name: "delete-claim", what: "the claim is deleted under the running pod", source: "Azure/AKS#3226",
