@@ -133,6 +133,23 @@ TEST_F(FailingServers, AreRebuiltFromOneAndTakeTheLostOnesBack) {
     expect_no_write_lost();
 }
 
+TEST_F(LongFailingServers, AreNotAwaitedByARestoreThatWentOnWithoutThem) {
+    form(3);
+    writer().stop();
+    const std::string store = dir() / "store";
+    std::filesystem::create_directory(store);
+    at('a').must({"backup", "create", store});
+    power_off("bc");
+    await("a to give up b and c", [&] {
+        return at('a').quorate({"server", "give-up", "b", "c"}).status == 0;
+    });
+    await("a lost quorum", [&] { return at('a').quorate({"recover", "plan"}).status == 0; });
+    const auto plan =
+        nlohmann::json::parse(at('a').must({"restore", "plan", store, "--output", "json"}));
+    const std::string said = at('a').must({"restore", "apply", "--approve", plan["plan_id"]});
+    EXPECT_NE(said.find("server remove c"), std::string::npos) << said;
+}
+
 TEST_F(LongFailingServers, GiveOutNoRevisionTwiceAfterARebuildFromOneThatWasOff) {
     form(3);
     write_to("bc");

@@ -100,8 +100,11 @@ void Progress::show_problems(const ClusterStatus& status) {
         if (member.ready && have_served_.insert(member.member_id).second && moved_at_)
             moved_at_ = now_();
     if (now_() < quiet_until_) return;
+    const auto* running = running_operation(status);
+    const bool restores = running != nullptr && agent::is_restore(running->operation);
     for (const Finding& one : status.problems) {
         if (one.topic < Topic::quorum && is_moving()) continue;
+        if (restores && one.next_step.is(ActionKind::plan_restore)) continue;
         // The agent of a removed replica stops answering shortly before it ends.
         if (one.topic == Topic::agent && one.replica && status.desired &&
             !desired_of(status).includes(*one.replica))

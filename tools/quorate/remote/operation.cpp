@@ -80,6 +80,8 @@ class Watched {
     explicit Watched(OperationId id) : id_(id) {}
 
     void see(const ClusterStatus& status) {
+        for (const MemberReport& member : status.members)
+            if (member.agent) have_answered_.insert(member.ordinal);
         const auto& report = status.operation;
         if (!report || has_ended()) return;
         if (status.operation_revision < revision_) return;
@@ -99,12 +101,14 @@ class Watched {
         return {report_->operation.stage, report_->done};
     }
     bool is_replaced() const { return is_replaced_; }
+    bool has_answered(Ordinal replica) const { return have_answered_.contains(replica); }
 
   private:
     OperationId id_;
     std::optional<OperationReport> report_;
     RecordRevision revision_;
     bool is_replaced_ = false;
+    std::set<Ordinal> have_answered_;
 };
 
 bool has_settled(const Operation& done, const ClusterStatus& status) {
@@ -113,6 +117,26 @@ bool has_settled(const Operation& done, const ClusterStatus& status) {
     // A later operation may keep the cluster busy.
     if (status.operation && status.operation->operation.id != done.id) return true;
     return status.phase == agent::Phase::steady || status.desired == 0U;
+}
+
+// The servers without which a restore has ended, once all others serve. Unlike a pod, a server that
+// is lost does not come back by itself, so the cluster would never be steady.
+std::vector<Replica> servers_left_out(Remote& target, const Watched& watched,
+                                      const ClusterStatus& status) {
+    const auto* restore = std::get_if<Restore>(&watched.report()->operation.what);
+    if (restore == nullptr || !restore->without_quorum || !watched.has_ended() ||
+        !target.prompt().is_on_server)
+        return {};
+    std::vector<Replica> silent;
+    for (const Replica& replica : target.replicas()) {
+        const auto member =
+            std::ranges::find(status.members, replica.ordinal, &MemberReport::ordinal);
+        if (!watched.has_answered(replica.ordinal))
+            silent.push_back(replica);
+        else if (member == status.members.end() || !member->ready)
+            return {};
+    }
+    return silent;
 }
 
 }  // namespace
@@ -162,6 +186,11 @@ Result<void> watch_operation(Remote& target, OperationId id, Span timeout) {
                                   target.command("explain"));
         progress.show_step(*watched.report());
         if (watched.has_ended() && has_settled(operation, *status)) return {};
+        const auto left_out = servers_left_out(target, watched, *status);
+        for (const Replica& server : left_out)
+            std::cout << server.name << " has not answered; if it is lost for good, run: "
+                      << target.command("server remove " + server.host) << std::endl;
+        if (!left_out.empty()) return {};
         progress.show_problems(*status);
     }
     if (polling.cluster_has_stopped() && target.prompt().is_on_server)
