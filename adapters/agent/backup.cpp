@@ -64,7 +64,7 @@ struct Backup::Request {
 };
 
 struct Backup::Reading {
-    Result<std::optional<BackupSettings>> settings = std::optional<BackupSettings>();
+    Result<std::optional<std::string>> settings = std::optional<std::string>();
     std::optional<Result<void>> secrets = {};  // nullopt: they were not fetched this time
     Result<Variables> variables = Variables();
     Result<std::string> report = std::string();
@@ -117,7 +117,7 @@ void Backup::refresh() {
 }
 
 Backup::Reading Backup::read(const BackupSpec& spec, const Request& request) {
-    Reading reading{.settings = read_backup_settings(spec.settings)};
+    Reading reading{.settings = read_file(spec.settings)};
     if (!request.settings || !request.settings->enabled) return reading;
     const BackupSettings& settings = *request.settings;
     if (request.fetches_secrets)
@@ -139,15 +139,24 @@ Backup::Reading Backup::read(const BackupSpec& spec, const Request& request) {
     return reading;
 }
 
+Result<std::optional<BackupSettings>> Backup::settings_in(const Reading& reading) {
+    if (!reading.settings) return tl::unexpected(reading.settings.error());
+    if (!*reading.settings) return std::nullopt;
+    return parsed_settings_.of(**reading.settings, [&](const std::string& text) {
+        return parse_backup_settings(text, spec_.settings);
+    });
+}
+
 void Backup::take(const Request& request, const Reading& reading) {
     is_reading_ = false;
     // A file that is damaged or has vanished does not turn a backup off.
+    const auto settings = settings_in(reading);
     settings_trouble_.clear();
-    if (!reading.settings)
-        settings_trouble_ = where_and_what(reading.settings.error());
-    else if (!*reading.settings && settings_ && settings_->enabled)
+    if (!settings)
+        settings_trouble_ = where_and_what(settings.error());
+    else if (!*settings && settings_ && settings_->enabled)
         settings_trouble_ = spec_.settings.string() + ": is missing";
-    else if (const auto read = reading.settings->value_or(BackupSettings()); read != settings_) {
+    else if (const auto read = settings->value_or(BackupSettings()); read != settings_) {
         if (settings_)
             log_line_(log::Level::info,
                       read.enabled ? "backup: new settings, to " + read.store : "backup: off");
@@ -192,10 +201,11 @@ void Backup::take(const Request& request, const Reading& reading) {
             with_trouble(progress_, "the backup's pod does not answer",
                          "find out why the pod does not run, or what blocks its port " +
                              std::to_string(backup_pod_port)));
-    if (runs_elsewhere()) return note_progress(parse_backup_progress(*reading.report));
+    if (runs_elsewhere())
+        return note_progress(parsed_report_.of(*reading.report, parse_backup_progress));
     if (phase_ == ProgramPhase::started) {
         if (reading.variables && *reading.variables != variables_) return stop();
-        return note_progress(parse_backup_progress(*reading.report));
+        return note_progress(parsed_report_.of(*reading.report, parse_backup_progress));
     }
     if (!reading.variables)
         return note_progress(with_trouble({}, where_and_what(reading.variables.error())));

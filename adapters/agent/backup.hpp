@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "adapters/base/last_parsed.hpp"
 #include "adapters/base/loop.hpp"
 #include "adapters/config/agent_config.hpp"
 #include "adapters/config/backup_settings.hpp"
@@ -66,6 +67,7 @@ class Backup {
     struct Request;
     struct Reading;
     static Reading read(const BackupSpec& spec, const Request& request);
+    Result<std::optional<BackupSettings>> settings_in(const Reading& reading);
     void take(const Request& request, const Reading& reading);
     void update_access();
     void start();
@@ -86,6 +88,8 @@ class Backup {
     const BackupSpec spec_;
     const LogLine log_line_;
     process::Keeper program_;
+    LastParsed<Result<BackupSettings>> parsed_settings_;
+    LastParsed<BackupProgress> parsed_report_;
     ProgramPhase phase_ = ProgramPhase::stopped;
     bool wanted_ = false;
     bool is_reading_ = false;

@@ -7,8 +7,11 @@
 #include <cerrno>
 #include <cstring>
 
+#include "adapters/base/files.hpp"
+#include "adapters/base/last_parsed.hpp"
 #include "adapters/machine/desired.hpp"
 #include "adapters/machine/record.hpp"
+#include "adapters/machine/seal.hpp"
 
 namespace quorate::machine {
 namespace {
@@ -18,9 +21,14 @@ constexpr Span slow_look = seconds(5);
 }  // namespace
 
 Result<void> FileWatch::start(StoreNews news) {
-    const auto look = [this, news = std::move(news)] {
+    auto look = [this, news = std::move(news),
+                 parsed = LastParsed<Result<std::optional<ClusterRecord>>>()]() mutable {
         news.desired(read_desired(layout_.desired()));
-        news.record(read_record(layout_.record()));
+        const auto text = read_file(layout_.record());
+        if (!text || !*text) return news.record(read_record(layout_.record()));
+        news.record(parsed.of(**text, [&](const std::string& changed) {
+            return Seal().open(changed, layout_.record());
+        }));
     };
     QUORATE_TRY(watch_.start(layout_.cluster(), look));
     look();
