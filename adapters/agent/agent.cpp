@@ -227,6 +227,7 @@ class Agent {
     void tick() {
         tick_timer_.set(seconds(1), [this] {
             if (backup_) backup_->refresh();
+            outbox_.exit_for_other_release();
             health_.tick(inbox_.state(), outbox_.etcd_pid());
             health_.post_sync_time();
             probing_.prober.syncs_take(health_.sync_time_so_far());

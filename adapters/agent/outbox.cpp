@@ -14,8 +14,10 @@
 #include "adapters/config/etcd_arguments.hpp"
 #include "adapters/disk/separate_wal.hpp"
 #include "adapters/pki/ca.hpp"
+#include "adapters/process/etcd_binary.hpp"
 #include "adapters/revisions/membership_repair.hpp"
 #include "adapters/seed/rebuild.hpp"
+#include "core/rules/etcd_versions.hpp"
 #include "core/rules/needs.hpp"
 #include "core/rules/waking.hpp"
 
@@ -121,6 +123,7 @@ Outbox::Outbox(Loop& loop, const AgentConfig& config, const Settings& settings, 
                Tasks& tasks, Members& members, Prober& prober, Hooks hooks)
     : loop_(loop),
       config_(config),
+      etcd_stamps_(stamps_of({config.etcd})),
       settings_(settings),
       store_(store),
       volume_{config.paths.volume},
@@ -457,9 +460,26 @@ Result<std::optional<RunningEtcd>> Outbox::find_running_etcd() {
     return running;
 }
 
+bool Outbox::exit_for_other_release() {
+    if (etcd_) return false;
+    const auto stamps = stamps_of({config_.etcd});
+    if (stamps == etcd_stamps_) return false;
+    const auto found = process::find_etcd(config_.etcd.string());
+    if (found && found->version == config_.etcd_version) {
+        etcd_stamps_ = stamps;
+        return false;
+    }
+    // A start fails with a better reason, and the agent stays to report it.
+    if (!stamps.front().there) return false;
+    hooks_.exit(config_.etcd.string() + " is no longer etcd " +
+                quorate::to_text(config_.etcd_version));
+    return true;
+}
+
 void Outbox::start_etcd(const Command& command, const StartEtcd& start) {
     // The core asks again if it missed the answer: etcd already runs.
     if (etcd_) return ended({command.id, Done{}, EtcdSpawned{etcd_->pid()}});
+    if (exit_for_other_release()) return;
     auto made = etcd_command(config_, settings_, start);
     if (!made) return ended({command.id, outcome_of(made.error(), Refusal::disk), Nothing{}});
     process::Spec& spec = *made;

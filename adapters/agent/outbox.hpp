@@ -14,6 +14,7 @@
 #include "adapters/agent/etcd_stop.hpp"
 #include "adapters/agent/members.hpp"
 #include "adapters/agent/prober.hpp"
+#include "adapters/base/file_stamps.hpp"
 #include "adapters/base/loop.hpp"
 #include "adapters/disk/volume.hpp"
 #include "adapters/process/child.hpp"
@@ -52,6 +53,10 @@ class Outbox final : public OutboxPort {
     // stays. nullopt: there is none. Call it once, before any command.
     Result<std::optional<RunningEtcd>> find_running_etcd();
 
+    // The core judges an upgrade by the release that the agent found at its start. So while no etcd
+    // runs, another release in that path ends the agent, and the next one judges it. True: it ends.
+    bool exit_for_other_release();
+
     // The first half of another agent's RemoveMember (EtcdStop::drain).
     void drain_etcd(std::function<void()> drained);
 
@@ -84,6 +89,7 @@ class Outbox final : public OutboxPort {
 
     Loop& loop_;
     const AgentConfig& config_;
+    std::vector<FileStamp> etcd_stamps_;  // when its release was last seen to be the same
     const Settings& settings_;
     RecordStore& store_;
     disk::Volume volume_;

@@ -62,6 +62,24 @@ TEST_F(StartClaim, FailsWithAnEtcdThatCannotReadTheData) {
     await_refuted_by("an older minor release cannot read the data");
 }
 
+TEST_F(StartClaim, IsFollowedByTheRefusalOfThatEtcdAfterACrash) {
+    const xv::Release *older = etcd_release("3.5"), *right = etcd_release("3.6");
+    if (older == nullptr || right == nullptr) GTEST_SKIP() << "needs etcd 3.5, 3.6";
+    form_healthy({.replicas = 1, .set = {}, .etcd = "3.6", .lone_etcd = true});
+    const auto install = [&](const fs::path& etcd) {
+        const fs::path next = cluster().etcd().string() + ".new";
+        fs::copy_file(etcd, next);
+        fs::rename(next, cluster().etcd());
+    };
+    install(older->etcd);
+    cluster().kill_etcd(0);
+    cluster().await("the refusal", [&] {
+        return cluster().command({"status"}).out.find("run etcd 3.6 again") != std::string::npos;
+    });
+    install(right->etcd);
+    cluster().await("healthy");
+}
+
 TEST_F(StartClaim, FailsWhenACopyHasTakenThePlaceOfTheOpenDatabase) {
     form_healthy({.replicas = 1, .set = {}});
     const fs::path db = cluster().volume(0) / "etcd/member/snap/db";
