@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/mix.hpp"
+#include "core/rules/record_edits.hpp"
 
 namespace quorate::consensus {
 namespace {
@@ -286,6 +287,11 @@ void Participant::propose_give_up(const GiveUpAcceptors& asked) {
                                    "the lost replicas that were named are not the silent ones"});
     Proposal next = *round.highest;
     ++next.rank.give_ups;
+    // The lost acceptors were a majority, and may have gone on without the others (S4, S7).
+    if (auto& record = next.state.record) {
+        mark_as_copy(*record);
+        ++record->revision.value;  // so that no write in flight takes the mark away
+    }
     next.former.clear();
     std::erase_if(next.acceptors, [&](const AcceptorName& name) {
         return std::ranges::find(round.agreeing, name) == round.agreeing.end();

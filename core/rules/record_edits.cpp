@@ -71,6 +71,16 @@ WriteRecord proposed(const State& state, ClusterRecord next) {
     return WriteRecord{now, std::move(next), holding ? state.lease.fence : Fence{}};
 }
 
+void mark_as_copy(ClusterRecord& record) {
+    record.is_from_copy = is_founded(record);
+    if (record.rebuild) record.rebuild->is_from_copy = true;
+    if (is_founded(record) && has_running_restore(record)) {
+        std::get<Restore>(record.operation->what).is_from_copy = true;
+        if (record.operation->stage == OperationStage::open)
+            fail_restore(record, restore_is_outdated);
+    }
+}
+
 WriteRecord put_back(const State& state) {
     const Facts& facts = state.facts;
     QUORATE_REQUIRE(facts.record_there.has_value());
@@ -84,13 +94,7 @@ WriteRecord put_back(const State& state) {
     // copy when it follows a stale read.
     if (record.stage == RecordStage::forming && volume_shows_an_election(facts, record))
         record.stage = RecordStage::formed;
-    record.is_from_copy = is_founded(record);
-    if (record.rebuild) record.rebuild->is_from_copy = true;
-    if (is_founded(record) && has_running_restore(record)) {
-        std::get<Restore>(record.operation->what).is_from_copy = true;
-        if (record.operation->stage == OperationStage::open)
-            fail_restore(record, restore_is_outdated);
-    }
+    mark_as_copy(record);
     return WriteRecord{*facts.record_there, std::move(record), Fence{}};
 }
 

@@ -20,9 +20,12 @@ inline constexpr const char* unreadable_record_step =
 // The command that replaces the record, as this agent knows it, with `next`.
 WriteRecord proposed(const State& state, ClusterRecord next);
 
-// The command that puts the newest record that this agent knows in the place of the older one in
-// the store, or of none. Others may have gone on since this agent saw that record, so it is marked
-// as a copy, and so is an order or a restore in it. A restore that has stopped no member yet fails.
+// For a record that others may have changed since: it is marked as a copy, and so is an order or a
+// restore in it. A restore that has stopped no member yet fails.
+void mark_as_copy(ClusterRecord& record);
+
+// The command that puts the newest record that this agent knows, marked as a copy, in the place of
+// the older one in the store, or of none.
 WriteRecord put_back(const State& state);
 inline constexpr const char* restore_is_outdated =
     "the cluster record was lost or rolled back; restore again";

@@ -59,8 +59,9 @@ constexpr ExcuseRow excuses[] = {
     {Excuse::lost_record, ExcuseKind::excuse, "S9 S23 S24 S25 S27",
      "after the record was lost or went back, agents may act on different copies of it",
      "when the cluster has healed"},
-    {Excuse::older_record, ExcuseKind::excuse, "S25",
-     "a cancelled restore takes effect, because a record from before that is believed",
+    {Excuse::older_record, ExcuseKind::excuse, "S4 S25",
+     "a cancelled restore takes effect, or a plan does not name the writes that a majority has "
+     "lost, because a person has put back an older record or volume, which is believed",
      "when the cluster has healed"},
     {Excuse::no_record, ExcuseKind::excuse, "S12 S23",
      "an agent that is cut off from the record decides by an older one, and stops without a turn",

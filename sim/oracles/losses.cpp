@@ -95,7 +95,7 @@ void Oracles::note_healing() {
 
 // The volume may bring back what the cluster has healed from.
 void Oracles::old_data_returns(std::uint8_t o) {
-    old_data_at_ = world_.kernel.now;
+    old_data_at_ = copy_put_back_at_ = world_.kernel.now;
     is_shelved_[o] = false;
     const auto& data = world_.volumes[o].data;
     for (const std::uint64_t write : exposed_)
@@ -127,6 +127,8 @@ void Oracles::losing(std::uint8_t o) {
         // If one of two voters is lost, the other still holds everything.
         if (last_voters_.size() - left >= quorum(last_voters_.size())) {
             world_.coverage.is_true(Sometimes::a_majority_lost_its_volumes);
+            for (std::uint64_t write = 0; write < owed_.size(); ++write)
+                if (owed_[write]) lost_with_majority_.push_back(write);
             forgive_all(Excuse::majority_lost);
         }
     }
@@ -164,6 +166,11 @@ bool Oracles::holds_a_term_led_twice(std::uint8_t o) const {
 
 // Agents that know the newer record write it back. If a volume came back before that, only these
 // agents, or peers that remember its log, can show that it is old. This is judged when it starts.
+void Oracles::record_taken_back() {
+    copy_put_back_at_ = world_.kernel.now;
+    record_changed();
+}
+
 void Oracles::record_changed() {
     record_changed_at_ = old_data_at_ = restored_unaware_at_ = world_.kernel.now;
     operations_.record_changed();
@@ -337,6 +344,23 @@ void Oracles::recorded(const ClusterRecord& record) {
 void Oracles::accept_loss(Ordinal survivor) {
     const EtcdData* data = world_.cluster.data(static_cast<std::uint8_t>(survivor.value));
     if (data != nullptr) forgive_all_but(*data, Excuse::accepted_loss);
+}
+
+// S4: the loss of a majority excuses lost writes, but not a plan which says that there are none.
+void Oracles::no_loss_promised(Ordinal survivor) {
+    const auto o = static_cast<std::uint8_t>(survivor.value);
+    const EtcdData* data = world_.cluster.data(o);
+    if (data == nullptr || lost_[o]) return;
+    const auto is_lacking = [&](std::uint64_t write) {
+        return saved_[write] && std::ranges::none_of(data->log, [&](const LogEntry& entry) {
+                   return entry.kind == EntryKind::write && entry.payload == write;
+               });
+    };
+    const auto lacked = std::ranges::find_if(lost_with_majority_, is_lacking);
+    if (lacked != lost_with_majority_.end() &&
+        !excused(Excuse::older_record, "S4", lasts(copy_put_back_at_)))
+        report("S4", "a plan says that no write will be lost, but " + name(o) + " lacks write " +
+                         std::to_string(*lacked));
 }
 
 void Oracles::forgive_all_but(const EtcdData& data, Excuse why) {

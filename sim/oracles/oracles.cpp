@@ -255,6 +255,7 @@ void Oracles::ended(std::uint8_t o) {
 
 void Oracles::established(std::uint8_t leader) {
     leads_since_[leader] = world_.kernel.now;
+    lost_with_majority_.clear();
     check_content(leader);
 }
 

@@ -85,9 +85,11 @@ class Oracles : private PartOfWorld {
     void defragmenting(std::uint8_t o);
     void disarming_nospace();
     void refold(Journal& journal, std::size_t kept);
-    void record_changed();  // by a fault: the record is lost, or an older one
+    void record_changed();     // by a fault: the record is lost, or an older one
+    void record_taken_back();  // by a person, in the host's store
     void recorded(const ClusterRecord& record);
-    void accept_loss(Ordinal survivor);  // an operator approved it with the token
+    void accept_loss(Ordinal survivor);       // an operator approved it with the token
+    void no_loss_promised(Ordinal survivor);  // by a plan that an operator approves
     void after_event();
     void audit();
     void finish();  // checks S4 for the last leader, and S17
@@ -207,6 +209,7 @@ class Oracles : private PartOfWorld {
     Agreement agreement_;
     std::map<std::uint64_t, EtcdData> installed_;  // by restore, until its epoch is in the record
     Instant healed_at_;                            // the last time
+    Instant copy_put_back_at_;                     // as old_data_at_, but not by a give-up
     Instant old_data_at_;  // when a volume or a record of an earlier time last returned
     std::array<bool, Network::size> is_shelved_{};  // the cluster has healed without this volume
     Instant founded_unaware_at_;
@@ -226,6 +229,8 @@ class Oracles : private PartOfWorld {
     Instant restored_unaware_at_;
     std::vector<std::uint64_t> exposed_;  // writes that another cluster took once that had healed
     std::vector<ClusterId> promised_;     // by write: the cluster that acknowledged it
+    // The writes that the loss of a majority has excused since a member last began to lead.
+    std::vector<std::uint64_t> lost_with_majority_;
     std::vector<bool> saved_;  // by write: as `owed_`, but after the loss of a majority too (S6)
     std::array<bool, Network::size> lost_{};
     bool ever_lost_ = false;

@@ -371,7 +371,10 @@ bool World::approve_rebuild() {
     const auto plan = plan_recovery(*store.record);
     if (!plan) return false;
     const auto& best = plan->survivors.front();
-    if (plan->may_lose) oracles.accept_loss(best.ordinal);
+    if (plan->may_lose)
+        oracles.accept_loss(best.ordinal);
+    else
+        oracles.no_loss_promised(best.ordinal);
     oracles.approved(*store.record, best.ordinal, best.position);
     for (const auto& agent : agents)
         agent->post(RecoveryApproved{plan->token});
@@ -380,7 +383,7 @@ bool World::approve_rebuild() {
 
 bool World::take_record_back(std::uint32_t writes) {
     if (!store.go_back(writes)) return false;
-    oracles.record_changed();
+    oracles.record_taken_back();
     store_changed();
     return true;
 }

@@ -251,6 +251,17 @@ TEST_F(ThreeAcceptors, RefuseAGiveUpThatLeavesOutASilentReplica) {
     EXPECT_EQ(refusal(group.ask(0, GiveUpAcceptors{{Ordinal{2}}})), Refusal::precondition);
 }
 
+TEST_F(ThreeAcceptors, TakeTheRecordOfAGiveUpForACopy) {
+    WriteRecord founded = group.next_record(0, 0b111);
+    founded.record.stage = RecordStage::formed;
+    ASSERT_TRUE(is_done(group.ask(0, founded)));
+    const WriteRecord in_flight = group.next_record(0, 0b111);
+    cut_off(0b110);
+    ASSERT_TRUE(is_done(group.ask(0, GiveUpAcceptors{{Ordinal{1}, Ordinal{2}}})));
+    EXPECT_EQ(refusal(group.ask(0, in_flight)), Refusal::conflict);
+    EXPECT_TRUE(group.at(0).state()->record->is_from_copy);
+}
+
 TEST_F(ThreeAcceptors, FollowAGiveUpThoughTheLostOnesHaveWrittenMore) {
     cut_off(0b110);
     ASSERT_TRUE(is_done(group.ask(0, GiveUpAcceptors{{Ordinal{1}, Ordinal{2}}})));
