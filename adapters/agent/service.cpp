@@ -131,7 +131,7 @@ struct Service::Shared {
                     to_text(state.facts.settings.policy.survivors_wait),
                 "recover");
         const Policy& policy = state.facts.settings.policy;
-        if (state.facts.none_serves_since)
+        if (!some_member_serves(state.facts))
             return failure_of(FailureCause::too_early,
                               "no member is serving, but quorum only counts as lost after " +
                                   to_text(policy.quorum_lost_after) + "; try again then",

@@ -17,11 +17,14 @@ struct RebuildWitnesses {
     bool has_backup = true;  // false only if the cluster is known to have none
     // The newest of this lineage in the store; 0: it has none. nullopt: the store was not read.
     std::optional<Revision> backup = {};
+    // A member's volume is there, and is not what the record has of it. Whatever put an old copy in
+    // its place may have done the same to the record.
+    bool has_unexpected_volume = false;
 };
 
 enum class RebuildLoss : std::uint8_t {
     none,      // every witness agrees
-    unknown,   // the record knows of no loss, but the backup could not be compared
+    unknown,   // the record knows of no loss, but another witness does not confirm that
     possible,  // a replica that is lost or silent may have had more
     certain,   // the backup has revisions that the survivor lacks
 };
@@ -30,6 +33,7 @@ constexpr RebuildLoss loss_of_rebuild(const RebuildWitnesses& witnesses) {
     const bool is_compared = witnesses.backup && witnesses.survivor;
     if (is_compared && *witnesses.backup > *witnesses.survivor) return RebuildLoss::certain;
     if (witnesses.record_allows_loss) return RebuildLoss::possible;
+    if (witnesses.has_unexpected_volume) return RebuildLoss::unknown;
     return is_compared || !witnesses.has_backup ? RebuildLoss::none : RebuildLoss::unknown;
 }
 

@@ -102,6 +102,10 @@ TEST(RebuildLoss, IsNoneOnlyIfEveryWitnessAgrees) {
     EXPECT_EQ(loss_of_rebuild({true, six, true, five}), RebuildLoss::possible);
     EXPECT_EQ(loss_of_rebuild({false, five, true, std::nullopt}), RebuildLoss::unknown);
     EXPECT_EQ(loss_of_rebuild({false, std::nullopt, true, five}), RebuildLoss::unknown);
+    EXPECT_EQ(
+        loss_of_rebuild(
+            {.record_allows_loss = false, .has_backup = false, .has_unexpected_volume = true}),
+        RebuildLoss::unknown);
 }
 
 TEST(Merge, OwnNewsWinOverWhatOthersSaw) {

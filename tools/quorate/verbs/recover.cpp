@@ -196,7 +196,8 @@ Result<void> plan(const RecoverArguments& arguments) {
                                       target->command("status"));
         add_other_volumes(*offer, status);
         offer->no_contact_for = no_contact_for(replies, offer->plan);
-        const RebuildEvidence evidence = ask_witnesses(*target, offer->plan, status);
+        RebuildEvidence evidence = ask_witnesses(*target, offer->plan, status);
+        evidence.witnesses.has_unexpected_volume = !offer->unusable.empty();
         if (printed(arguments.format, json_of_plan(*offer, status.members, evidence.witnesses)))
             return {};
         const std::string key = status.backup.encrypted ? " --identity PRIVATE-KEY-FILE" : "";
