@@ -110,6 +110,17 @@ std::filesystem::path nsswitch_beside(const std::filesystem::path& hosts_file) {
     return hosts_file.string() + ".nsswitch";
 }
 
+std::optional<std::filesystem::path> file_that_hides_servers() {
+    if (read_file(system_hosts).value_or(std::nullopt).value_or("").find(line_mark) ==
+        std::string::npos)
+        return system_hosts;
+    std::istringstream lines(read_file(system_nsswitch).value_or(std::nullopt).value_or(""));
+    for (std::string line; std::getline(lines, line);)
+        if (line.starts_with("hosts:") && line.find("files") >= line.find('#'))
+            return system_nsswitch;
+    return std::nullopt;
+}
+
 // glibc does not ask nscd about a database whose sources were set this way.
 void read_hosts_file_directly() { ::__nss_configure_lookup("hosts", "files dns"); }
 

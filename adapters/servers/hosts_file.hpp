@@ -4,6 +4,7 @@
 #pragma once
 
 #include <filesystem>
+#include <optional>
 
 #include "adapters/base/result.hpp"
 #include "core/consensus/contacts.hpp"
@@ -18,6 +19,10 @@ Result<void> check_hosts_file_can_be_used(const std::filesystem::path& file);
 // file first, since Go follows that order. The process must have only one thread.
 Result<void> use_as_hosts_file(const std::filesystem::path& file);
 std::filesystem::path nsswitch_beside(const std::filesystem::path& hosts_file);
+
+// The file of /etc with which a child of this process would not find the servers; nullopt: none.
+// The kernel ends a mount when a program outside replaces the file below it, as `sed -i` does.
+std::optional<std::filesystem::path> file_that_hides_servers();
 
 // From now on this process reads the hosts file itself, and asks no daemon: nscd and the like
 // answer from the machine's file. To be called before the process has threads.

@@ -11,6 +11,7 @@
 #include "adapters/places/server/directory.hpp"
 #include "adapters/places/server/joining.hpp"
 #include "adapters/places/server/server.hpp"
+#include "adapters/places/server/server_checks.hpp"
 #include "adapters/places/server/shared_files.hpp"
 #include "adapters/servers/calls.hpp"
 #include "core/consensus/joining.hpp"
@@ -155,6 +156,7 @@ std::optional<consensus::Proposal> accepted_proposal(const machine::Layout& layo
 Result<void> prepare_adopted_volume(const machine::Layout& layout, const agent::OwnersEtcd& etcd) {
     const LocalServer server = QUORATE_TRY(read_local_server(layout));
     QUORATE_TRY(agent::write_owners_start(layout, etcd.start()));
+    QUORATE_TRY(note_start_of_unit(layout, etcd));
     const std::filesystem::path volume = layout.replica(server.self.replica);
     QUORATE_TRY(point_link(volume / "etcd", etcd.data_directory()));
     return point_link(volume / "wal", etcd.wal_directory());

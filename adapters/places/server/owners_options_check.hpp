@@ -8,7 +8,6 @@
 
 #include "adapters/base/file_stamps.hpp"
 #include "adapters/config/owners_etcd.hpp"
-#include "adapters/config/systemd_syntax.hpp"
 #include "adapters/ports/checks.hpp"
 
 namespace quorate::servers {
@@ -18,22 +17,25 @@ namespace quorate::servers {
 class OwnersOptionsCheck {
   public:
     // `unit_folders`: where systemd finds units, the one that prevails first.
-    // `config_copy`: a file that this check may write.
+    // `folder`: where this check keeps its files.
     OwnersOptionsCheck(std::vector<std::filesystem::path> unit_folders,
-                       std::filesystem::path config_copy)
-        : unit_folders_(std::move(unit_folders)), config_copy_(std::move(config_copy)) {}
+                       const std::filesystem::path& folder)
+        : unit_folders_(std::move(unit_folders)),
+          noted_start_(folder / "unit-start.json"),
+          config_copy_(folder / "tried-options.yaml") {}
 
-    // `running`: with the variables of the last start. Unknown: what has changed since the first
-    // call can be tried only by a start.
+    // Notes what the owner's files hold now, unless that was done in this run of the unit. Agents
+    // restart and the server reloads within one run, while the unit's variables stay as they were.
+    Result<void> note_start(const agent::OwnersEtcd& starting) const;
+
+    // `running`: with the variables of the last start. Unknown: what has changed since
+    // note_start() can be tried only by a start.
     CheckOutcome run(const agent::OwnersEtcd& running);
 
   private:
     std::vector<std::filesystem::path> unit_folders_;
+    std::filesystem::path noted_start_;
     std::filesystem::path config_copy_;
-    std::optional<agent::OwnersEtcd> first_;  // with the configuration file as it was then
-    agent::Assignments first_command_;
-    std::set<std::string> names_from_files_;  // of variables; one that is taken out is unset
-    std::map<std::filesystem::path, FileStamp> first_stamps_;
     std::optional<std::vector<FileStamp>> passed_stamps_;
 };
 

@@ -10,6 +10,7 @@
 #include "adapters/places/machine/generations.hpp"
 #include "adapters/places/server/owners_options_check.hpp"
 #include "adapters/servers/calls.hpp"
+#include "adapters/servers/hosts_file.hpp"
 #include "adapters/servers/local_files.hpp"
 #include "adapters/servers/network.hpp"
 #include "adapters/status/prompt.hpp"
@@ -98,6 +99,17 @@ CheckOutcome check_unit(const std::string& unit, const machine::Layout& layout) 
          agent::program_action({"sudo", "systemctl", "add-wants", "multi-user.target", unit})});
 }
 
+CheckOutcome check_names_of_servers() {
+    const auto file = file_that_hides_servers();
+    if (!file) return check_passes();
+    return check_fails(
+        file->string() + " was replaced, so etcd no longer finds the other servers by their names",
+        own_unit().empty()
+            ? NextStep{"restart Quorate on that machine, while the other members serve"}
+            : NextStep{"while the other members serve, run on that machine",
+                       agent::program_action({"sudo", "systemctl", "restart", own_unit()})});
+}
+
 // nullopt: this server has not adopted an etcd.
 Result<std::optional<agent::OwnersEtcd>> read_start_files(const machine::Layout& layout) {
     QUORATE_TRY(read_local_server(layout));
@@ -115,18 +127,28 @@ CheckOutcome check_server_settings(const machine::Layout& layout, OwnersOptionsC
                                " is missing or damaged, so after a start this server would not "
                                "count for the majority of the servers",
                            {"restart Quorate on this server while the others serve"});
+    // Adopted members have the names of their owner, and those of `up` have addresses.
+    if (!*adopted && !layout.is_of_up())
+        if (auto names = check_names_of_servers(); !has_passed(names)) return names;
     if (!*adopted) return check_unit("quorate.service", layout);
     if (auto unit = check_unit((*adopted)->start().unit, layout); !has_passed(unit)) return unit;
     return options.run(**adopted);
 }
 
+OwnersOptionsCheck options_check_for(const machine::Layout& layout) {
+    // Without systemd, the files of a unit with that name say nothing about this etcd.
+    return {own_unit().empty() ? std::vector<std::filesystem::path>() : unit_folders(),
+            layout.cluster()};
+}
+
 }  // namespace
 
+Result<void> note_start_of_unit(const machine::Layout& layout, const agent::OwnersEtcd& etcd) {
+    return options_check_for(layout).note_start(etcd);
+}
+
 PlaceCheck settings_check(const machine::Layout& layout) {
-    // Without systemd, the files of a unit with that name say nothing about this etcd.
-    const auto options = std::make_shared<OwnersOptionsCheck>(
-        own_unit().empty() ? std::vector<std::filesystem::path>() : unit_folders(),
-        layout.cluster() / "tried-options.yaml");
+    const auto options = std::make_shared<OwnersOptionsCheck>(options_check_for(layout));
     return {Check::settings, [=] { return check_server_settings(layout, *options); }};
 }
 

@@ -24,7 +24,10 @@ struct OwnersOptions : testing::Test {
         ASSERT_TRUE(replace_file(folder / name, text));
     }
     CheckOutcome outcome() { return check.run(agent::OwnersEtcd::of(start).value()); }
+    void start_server() { ASSERT_TRUE(check.note_start(agent::OwnersEtcd::of(start).value())); }
+    void restart_agent() { check = {{folder.path()}, folder.path()}; }
     CheckOutcome after(const std::string& name, const std::string& text) {
+        start_server();
         EXPECT_EQ(outcome().truth, Truth::holds);
         write(name, text);
         return outcome();
@@ -33,9 +36,9 @@ struct OwnersOptions : testing::Test {
     test::TempDir folder;
     agent::OwnersStart start{"etcd.service",
                              {process::in_path("etcd").value()},
-                             {"ETCD_SNAPSHOT_COUNT=5"},
+                             {"INVOCATION_ID=1", "ETCD_SNAPSHOT_COUNT=5"},
                              folder.path()};
-    OwnersOptionsCheck check{{folder.path()}, folder / "tried.yaml"};
+    OwnersOptionsCheck check{{folder.path()}, folder.path()};
 };
 
 TEST_F(OwnersOptions, AChangeThatEtcdAcceptsPassesAndTouchesNoData) {
@@ -73,6 +76,28 @@ TEST_F(OwnersOptions, AnAddressThatIsTakenOutIsUnknownUntilAStart) {
 TEST_F(OwnersOptions, OfTheUnitOnlyItsCommandAndVariablesNeedAStart) {
     EXPECT_EQ(after("etcd.service.d/a.conf", "Nice=-5\n").truth, Truth::holds);
     EXPECT_EQ(after("etcd.service.d/a.conf", "Environment=ETCD_NAME=b\n").truth, Truth::unknown);
+}
+
+TEST_F(OwnersOptions, AChangeStaysUnknownThroughAReloadUntilTheUnitStartsAgain) {
+    after("etcd.service.d/a.conf", "Environment=ETCD_NAME=b\n");
+    start_server();
+    restart_agent();
+    EXPECT_EQ(outcome().truth, Truth::unknown);
+    start.environment.front() = "INVOCATION_ID=2";
+    start_server();
+    EXPECT_EQ(outcome().truth, Truth::holds);
+}
+
+TEST_F(OwnersOptions, AChangeBeforeTheFirstCheckIsFound) {
+    write("etcd.yaml", "snapshot-count: 5\n");
+    start.command.emplace_back("--config-file=etcd.yaml");
+    start_server();
+    write("etcd.yaml", "snapshot-count: many\n");
+    EXPECT_THAT(outcome().what, HasSubstr("etcd rejects"));
+}
+
+TEST_F(OwnersOptions, AreUnknownIfTheStartWasNotNoted) {
+    EXPECT_EQ(outcome().truth, Truth::unknown);
 }
 
 TEST_F(OwnersOptions, AConfigurationFileIsTriedToo) {
