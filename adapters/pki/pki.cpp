@@ -27,10 +27,7 @@ tl::unexpected<Failure> system_failed(const char* what, int error, const fs::pat
 }
 
 tl::unexpected<Failure> damaged(const std::string& what, const fs::path& path) {
-    return refused(what +
-                       "; restore the file from a copy, or move the whole directory elsewhere to "
-                       "generate a new CA (running members keep the old CA)",
-                   path);
+    return refused(what + "; put back a copy from before the damage", path);
 }
 
 fs::path crt_of(const fs::path& dir, const std::string& file) { return dir / (file + ".crt"); }
@@ -61,7 +58,7 @@ fs::path whole_path(const fs::path& dir) {
 
 Result<std::string> text_in(const fs::path& path) {
     auto text = QUORATE_TRY(read_file(path));
-    if (!text) return damaged("a CA file is missing", path);
+    if (!text) return damaged("is missing", path);
     return std::move(*text);
 }
 
@@ -83,7 +80,9 @@ Result<Identity> identity_of(const fs::path& dir, const std::string& file) {
         if (!found.certificate && belong_together(one.get(), found.key.get()))
             found.certificate = std::move(one);
     if (!found.certificate)
-        return damaged("the key does not match its certificate", key_of(dir, file));
+        return damaged("the key does not match its certificate " + crt_of(dir, file).string() +
+                           ", so one of the two was replaced",
+                       key_of(dir, file));
     return found;
 }
 

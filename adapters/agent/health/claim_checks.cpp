@@ -141,10 +141,10 @@ void ClaimChecks::add_own_checks(std::vector<RunnableCheck>& checks, const Situa
     const MemberStatus own = answer_of(now, config_.self);
     add(Check::own_disk, [this] { return check_own_disk(config_); });
     add(Check::data_disk, [this] { return check_data_disk(config_); });
-    add(Check::data_files,
-        [this, lineage = has_identity ? std::optional(record.lineage) : std::nullopt] {
-            return check_data_files(config_, lineage);
-        });
+    add(Check::data_files, [this, etcd = now.etcd,
+                            lineage = has_identity ? std::optional(record.lineage) : std::nullopt] {
+        return check_data_files(config_, etcd, lineage);
+    });
     add(Check::programs, [this, version = own.version] { return programs_.run(version); });
     add(Check::addresses, [this] { return check_addresses(config_); });
     add(Check::certificates, [this, cluster = own.cluster_id] {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "adapters/agent/health/disk_probe.hpp"
+#include "adapters/agent/health/start_checks.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/units.hpp"
 #include "adapters/clock/clock.hpp"
@@ -211,6 +212,12 @@ void Health::etcd_exited(const State& state, ChildExit& exit) {
     } else {
         last_exit_ = causes::etcd_exited(config_, exit);
     }
+    // etcd's last line seldom names the file.
+    if (exit.exit_class == ExitClass::unknown && state.process.phase != ProcessPhase::serving)
+        if (const CheckOutcome cause = check_failed_start(config_); !has_passed(cause)) {
+            last_exit_->what += "; " + cause.what;
+            last_exit_->next_step = cause.next_step;
+        }
     last_exit_->since = since;
     // A start that fails is no crash: once its cause is gone, etcd is as stable as ever.
     if (!killed && state.process.phase != ProcessPhase::serving) return;

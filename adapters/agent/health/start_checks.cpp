@@ -1,6 +1,8 @@
 #include "adapters/agent/health/start_checks.hpp"
 
+#include <fcntl.h>
 #include <netdb.h>
+#include <sys/file.h>
 #include <sys/socket.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
@@ -60,6 +62,34 @@ CheckOutcome check_access(const fs::path& path, int mode) {
     return check_fails("a start could not use " + path.string() + ": " + reason_of(error), {step});
 }
 
+// etcd takes one of these two locks on each file of its log that it has open
+// [v3.6.16 client/pkg/fileutil/lock_linux.go].
+bool lacks_lock(const fs::path& file) {
+    const FileDescriptor opened(::open(file.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
+    struct flock lock {};
+    lock.l_type = F_WRLCK;
+    return opened && ::fcntl(opened.get(), F_OFD_GETLK, &lock) == 0 && lock.l_type == F_UNLCK &&
+           ::flock(opened.get(), LOCK_SH | LOCK_NB) == 0;
+}
+
+// etcd keeps open the files of its log that its next start reads. Empty: none of them is deleted.
+fs::path deleted_log_of(pid_t etcd) {
+    const fs::path descriptors = "/proc/" + std::to_string(etcd) + "/fd";
+    for (const std::string& name : names_in(descriptors).value_or(std::vector<std::string>())) {
+        std::error_code error;
+        const std::string file = fs::read_symlink(descriptors / name, error);
+        if (file.ends_with(".wal (deleted)")) return file.substr(0, file.rfind(' '));
+    }
+    return {};
+}
+
+// [v3.6.16 etcdmain/etcd.go identifyDataDirOrDie]
+CheckOutcome check_has_no_proxy(const fs::path& data) {
+    if (!present(data / "proxy")) return check_passes();
+    return check_fails("etcd does not start while " + (data / "proxy").string() + " exists",
+                       {"move it away; a former start as a proxy has left it"});
+}
+
 CheckOutcome check_identity(const AgentConfig& config, const Lineage& lineage) {
     const auto identity = disk::read_identity({config.paths.volume});
     if (!identity) return check_is_unknown(identity.error());
@@ -99,6 +129,15 @@ bool is_missing_address(const std::string& host) {
     return is_missing;
 }
 
+// As in --auth-token=jwt,pub-key=FILE,priv-key=FILE.
+void add_token_keys(std::set<fs::path>& files, const EtcdOptions& options, const fs::path& base) {
+    const auto token = options.find("auth-token");
+    std::istringstream parts(token == options.end() ? "" : token->second);
+    for (std::string part; std::getline(parts, part, ',');)
+        if (part.starts_with("pub-key=") || part.starts_with("priv-key="))
+            files.insert(base / part.substr(part.find('=') + 1));
+}
+
 std::set<fs::path> certificate_files_of(const AgentConfig& config) {
     std::set<fs::path> files;
     if (config.adopted) {
@@ -106,10 +145,16 @@ std::set<fs::path> certificate_files_of(const AgentConfig& config) {
         for (const char* name : {"key-file", "peer-key-file"})
             if (const std::string key = config.adopted->option(name); !key.empty())
                 files.insert(config.adopted->start().directory / key);
+        add_token_keys(files, config.adopted->options(), config.adopted->start().directory);
     } else if (config.tls) {
         for (const char* name : {"ca.crt", "peer.crt", "peer.key"})
             files.insert(config.paths.pki / name);
+        for (const char* ending : {".crt", ".key"})
+            if (config.policy.peers_wait != Span{})
+                files.insert(config.paths.pki /
+                             ("agent-" + std::to_string(config.self.value) + ending));
     }
+    add_token_keys(files, options_in(config.extra_arguments), "");
     return files;
 }
 
@@ -139,6 +184,9 @@ CheckOutcome check_own_disk(const AgentConfig& config) {
     for (const fs::path& folder : {volume, config.paths.journal})
         if (auto access = check_access(folder, R_OK | W_OK | X_OK); !has_passed(access))
             return access;
+    for (const fs::path& log : {config.paths.agent_log, config.paths.etcd_log})
+        if (auto access = check_access(log, W_OK); present(log) && !has_passed(access))
+            return access;
     if (const int error = try_to_write(volume); error != 0)
         return check_fails("the disk of " + volume.string() + " fails: " + reason_of(error),
                            {"repair it; the kernel's log has the cause"});
@@ -154,20 +202,19 @@ CheckOutcome check_data_disk(const AgentConfig& config) {
     return check_room_of(disk::running_wal_of({config.paths.volume}), data_room_min, "etcd's log");
 }
 
-CheckOutcome check_data_files(const AgentConfig& config, const std::optional<Lineage>& lineage) {
+CheckOutcome check_data_files(const AgentConfig& config, pid_t etcd,
+                              const std::optional<Lineage>& lineage) {
     const fs::path data = config.paths.volume / "etcd";
     const fs::path wal = disk::running_wal_of({config.paths.volume});
-    std::vector<fs::path> paths{data, data / "member/snap", data / "member/snap/db", wal};
+    std::vector<fs::path> paths{data, data / "member", data / "member/snap",
+                                data / "member/snap/db", wal};
     const auto names = names_in(wal).value_or(std::vector<std::string>());
     const auto is_log = [](const std::string& name) { return name.ends_with(".wal"); };
-    if (const auto last = std::find_if(names.rbegin(), names.rend(), is_log); last != names.rend())
-        paths.push_back(wal / *last);
+    const auto last_log = std::find_if(names.rbegin(), names.rend(), is_log);
+    if (last_log != names.rend()) paths.push_back(wal / *last_log);
     for (const fs::path& path : paths)
         if (auto access = check_access(path, R_OK | W_OK); !has_passed(access)) return access;
-    // [v3.6.16 etcdmain/etcd.go identifyDataDirOrDie]
-    if (present(data / "proxy"))
-        return check_fails("etcd does not start while " + (data / "proxy").string() + " exists",
-                           {"move it away; a former start as a proxy has left it"});
+    if (auto proxy = check_has_no_proxy(data); !has_passed(proxy)) return proxy;
     const auto is_open = disk::db_in_use(data);
     if (!is_open) return check_is_unknown(is_open.error());
     if (!*is_open)
@@ -175,6 +222,15 @@ CheckOutcome check_data_files(const AgentConfig& config, const std::optional<Lin
                                data.string() +
                                ": the directory was replaced, or a mount has changed",
                            {"undo that; or, while the others have a quorum, restart this replica"});
+    if (last_log != names.rend() && lacks_lock(wal / *last_log))
+        return check_fails("etcd does not write to the log that is now in " +
+                               without_links(wal).string() +
+                               ": the files were replaced, or a mount has changed",
+                           {"undo that; or, while the others have a quorum, restart this replica"});
+    if (const fs::path deleted = deleted_log_of(etcd); !deleted.empty())
+        return check_fails(
+            deleted.string() + " was deleted, and a start needs that file of the log",
+            {"while the others have a quorum, restart this replica"});
     return lineage ? check_identity(config, *lineage) : check_passes();
 }
 
@@ -191,6 +247,15 @@ CheckOutcome check_certificate_files(const AgentConfig& config) {
     for (const fs::path& file : certificate_files_of(config))
         if (auto access = check_access(file, R_OK); !has_passed(access)) return access;
     return check_passes();
+}
+
+CheckOutcome check_failed_start(const AgentConfig& config) {
+    const fs::path data = config.paths.volume / "etcd";
+    for (const fs::path& folder : {data, data / "member", data / "member/snap"})
+        if (auto access = check_access(folder, R_OK | W_OK); present(folder) && !has_passed(access))
+            return access;
+    if (auto proxy = check_has_no_proxy(data); !has_passed(proxy)) return proxy;
+    return check_certificate_files(config);
 }
 
 ProgramsCheck::ProgramsCheck(const AgentConfig& config)

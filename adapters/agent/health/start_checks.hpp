@@ -17,10 +17,13 @@ namespace quorate::agent {
 CheckOutcome check_own_disk(const AgentConfig& config);
 CheckOutcome check_data_disk(const AgentConfig& config);
 // `lineage`: that the identity of the volume must have; nullopt: it need not have one.
-CheckOutcome check_data_files(const AgentConfig& config, const std::optional<Lineage>& lineage);
+CheckOutcome check_data_files(const AgentConfig& config, pid_t etcd,
+                              const std::optional<Lineage>& lineage);
 CheckOutcome check_addresses(const AgentConfig& config);
 // Only that they can be read. A new connection shows whether they work.
 CheckOutcome check_certificate_files(const AgentConfig& config);
+// After etcd has failed to start: those of these checks that need neither etcd nor its data.
+CheckOutcome check_failed_start(const AgentConfig& config);
 
 // Asks etcd for its version again only when its file has changed. One thread at a time may use it.
 class ProgramsCheck {

@@ -40,6 +40,19 @@ TEST_F(StartClaim, FailsWithoutAFileThatAStartNeeds) {
         expect_refuted_without(file);
 }
 
+TEST_F(StartClaim, NamesItsCauseAlsoAfterTheStartHasFailed) {
+    form_healthy({.replicas = 1, .set = {}});
+    const fs::path proxy = cluster().volume(0) / "etcd/proxy";
+    fs::create_directory(proxy);
+    cluster().kill_etcd(0);
+    cluster().await("the cause", [&] {
+        const std::string said = cluster().command({"status"}).out;
+        return !said.starts_with("steady") && said.find(proxy) != std::string::npos;
+    });
+    fs::remove(proxy);
+    cluster().await("healthy");
+}
+
 TEST_F(StartClaim, IsFollowedByTheErrorOfAnAgentThatCannotStart) {
     form_healthy({.replicas = 1, .set = {}, .lone_etcd = true});
     const std::string etcd = cluster().etcd();
@@ -89,6 +102,19 @@ TEST_F(StartClaim, FailsWhenACopyHasTakenThePlaceOfTheOpenDatabase) {
     fs::rename(cluster().volume(0) / "copy.db", db);
     await_refuted_by("etcd has another database open");
     fs::rename(open, db);
+    cluster().await("healthy");
+}
+
+TEST_F(StartClaim, FailsWhenACopyHasTakenThePlaceOfTheOpenLog) {
+    form_healthy({.replicas = 1, .set = {}});
+    const fs::path wal = cluster().volume(0) / "etcd/member/wal";
+    const fs::path open = cluster().volume(0) / "open-wal", copy = cluster().volume(0) / "copy";
+    fs::copy(wal, copy);
+    fs::rename(wal, open);
+    fs::rename(copy, wal);
+    await_refuted_by("etcd does not write to the log");
+    fs::remove_all(wal);
+    fs::rename(open, wal);
     cluster().await("healthy");
 }
 
