@@ -138,8 +138,7 @@ std::vector<Loss> losses_in_store(const FetchedPoint& fetched, const backup::Lis
     const backup::Point& point = fetched.point;
     Revision wanted = fetched.wanted;
     if (source.name.empty() && source.moment == backup::Moment{})
-        wanted = std::max(wanted, newest_named(without_other_writers(listed, point.snapshot),
-                                               point.snapshot.origin.etcd_cluster));
+        wanted = std::max(wanted, newest_written(listed, point.snapshot));
     std::vector<Loss> losses;
     if (wanted > point.revision)
         losses.push_back({LossKind::later_changes,
@@ -276,6 +275,10 @@ Result<backup::Moment> moment_of(const MomentArguments& arguments) {
         return failure_of(FailureCause::input, "is before any backup", *arguments.time);
     moment.time = *time;
     return moment;
+}
+
+Revision newest_written(const backup::Listed& listed, const backup::Manifest& snapshot) {
+    return newest_named(without_other_writers(listed, snapshot), snapshot.origin.etcd_cluster);
 }
 
 Result<backup::Point> find_in_store(store::ObjectStore& store, const backup::Listed& listed,

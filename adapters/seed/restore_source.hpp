@@ -64,6 +64,9 @@ Result<backup::Moment> moment_of(const MomentArguments& arguments);
 // The public keys of `source.signers`. Refused: one is neither a key nor a file with some.
 Result<std::vector<std::string>> signers_of(const RestoreSource& source);
 
+// How far the backup that `snapshot` belongs to went on, also in objects that are damaged now.
+Revision newest_written(const backup::Listed& listed, const backup::Manifest& snapshot);
+
 // The state in a store that `source` means. Refused: there is none, or a person must choose.
 Result<backup::Point> find_in_store(store::ObjectStore& store, const backup::Listed& listed,
                                     const RestoreSource& source);

@@ -350,6 +350,12 @@ TEST_P(SnapshotsOfOneRelease, AreFoundWhereverAByteChanged) {
     const Ran good = verify();
     EXPECT_EQ(good.status, 0) << good.err;
 
+    cluster().put("later", "value");
+    const std::string later = create()["name"];
+    fs::remove(store / (later + ".db.zst"));
+    EXPECT_EQ(verify().status, 7) << "the older snapshot lacks a write";
+    EXPECT_EQ(snapshot({"delete", store, later}).status, 0);
+
     EXPECT_EQ(snapshot({"delete", store, "no-such"}).status, 2);
     EXPECT_EQ(snapshot({"delete", store, made["name"]}).status, 0);
     EXPECT_TRUE(fs::is_empty(store));

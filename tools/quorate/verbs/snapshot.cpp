@@ -207,7 +207,10 @@ Result<void> verify(const SnapshotArguments& arguments) {
     auto store = QUORATE_TRY(as_input(store::open_store(arguments.store)));
     const auto etcd = QUORATE_TRY(as_input(process::find_etcd(arguments.etcd)));
     QUORATE_TRY(as_input(agent::restore_tool(etcd.path, etcd.version)));
+    // Before the choice, since a backup that runs adds to the store meanwhile.
+    const auto listed = backup::list_snapshots(*store);
     const auto one = QUORATE_TRY(chosen(*store, source_of(arguments)));
+    const Revision written = agent::newest_written(QUORATE_TRY(listed), one);
     std::error_code error;
     const auto workplace = std::filesystem::temp_directory_path(error);
     const auto served = agent::verify_snapshot(
@@ -216,7 +219,11 @@ Result<void> verify(const SnapshotArguments& arguments) {
     std::cout << one.name << ": etcd " << to_text(etcd.version) << " restored it and served "
               << render_keys(served->keys) << " at revision " << served->revision.value
               << std::endl;
-    return {};
+    if (!arguments.source.name.empty() || served->revision >= written) return {};
+    return failure_of(FailureCause::snapshot,
+                      "the backup went on to revision " + std::to_string(written.value) +
+                          ", but those objects are damaged or missing; take a new snapshot",
+                      arguments.store);
 }
 
 Result<void> erase(const SnapshotArguments& arguments) {
