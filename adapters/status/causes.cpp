@@ -252,7 +252,8 @@ CheckOutcome backup_is_not_shared(const std::string& store, const VerifiedBackup
     return check_fails(
         "it " + found + " in " + store + ", so it could not restore what the leader has written",
         {"mount one shared directory there on every machine, or back up to a store "
-         "that all reach, such as s3://bucket/prefix"});
+         "that all reach, such as s3://bucket/prefix. If the store is shared and has lost "
+         "objects, the backup begins with a new snapshot within five minutes"});
 }
 
 CheckOutcome backup_is_ahead(const std::string& store, const VerifiedBackup& seen) {

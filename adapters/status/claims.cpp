@@ -1,9 +1,11 @@
 #include "adapters/status/claims.hpp"
 
 #include <algorithm>
+#include <set>
 
 #include "adapters/status/causes.hpp"
 #include "adapters/status/tolerance.hpp"
+#include "core/rules/etcd_versions.hpp"
 
 namespace quorate::agent {
 namespace {
@@ -51,7 +53,9 @@ CheckResult check_voters(const ClusterStatus& status) {
     if (tolerance_of(status).members.value_or(0) > 0) return {Check::voters, Truth::holds};
     return {.check = Check::voters,
             .truth = Truth::fails,
-            .what = "the next member that fails would end the quorum"};
+            .what = std::ranges::any_of(status.members, votes_and_serves)
+                        ? "the next member that fails would end the quorum"
+                        : "no voter serves"};
 }
 
 CheckResult check_nodes(const ClusterStatus& status, const std::vector<CheckResult>& results) {
@@ -97,6 +101,16 @@ CheckResult check_backup_runs(const BackupReport& backup) {
         result.truth = Truth::holds;
     }
     return result;
+}
+
+// While a downgrade is enabled, etcd lets no member of the running release join
+// [v3.6.16 etcdserver/cluster_util.go allowedVersionRange].
+void doubt_replacements(std::vector<CheckResult>& results, const ClusterStatus& status) {
+    const auto format = older_format_in(status);
+    const auto members = std::ranges::find(results, Check::members, &CheckResult::check);
+    if (!format || members == results.end() || members->truth != Truth::holds) return;
+    members->truth = Truth::unknown;
+    members->what = "no replacement can join while the data has the format of " + format->stored;
 }
 
 // An agent knows only what it reads. The writer's report shows what it should have read.
@@ -206,6 +220,20 @@ void name_dead_peer_connections(ClusterStatus& status, const std::vector<CheckRe
 
 }  // namespace
 
+std::optional<OlderFormat> older_format_in(const ClusterStatus& status) {
+    std::set<std::string> running, stored;
+    for (const MemberReport& member : status.members) {
+        running.insert(minor_text(parse_version(member.etcd_version)));
+        if (member.ready || !member.storage_version.empty()) stored.insert(member.storage_version);
+    }
+    if (running_operation(status) != nullptr || running.size() != 1 || stored.size() != 1)
+        return std::nullopt;
+    OlderFormat format{*running.begin(), *stored.begin()};
+    if (format.stored.empty() || parse_version(format.stored) >= parse_version(format.running))
+        return std::nullopt;
+    return format;
+}
+
 void add_claims(ClusterStatus& status, const std::vector<CheckResult>& outside) {
     ClaimFacts facts{.replicas = desired_of(status).ordinals(),
                      .in_pods = !status.prompt.statefulset.empty(),
@@ -225,6 +253,7 @@ void add_claims(ClusterStatus& status, const std::vector<CheckResult>& outside) 
     }
     order_pods_that_go(facts.results, status);
     compare_with_writer(facts.results, status);
+    doubt_replacements(facts.results, status);
     facts.results.push_back(check_nodes(status, facts.results));
     facts.results.push_back(check_voters(status));
     facts.results.push_back(check_backup_runs(status.backup));

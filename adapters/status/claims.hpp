@@ -13,6 +13,15 @@ namespace quorate::agent {
 // `outside`: the results of CheckScope::outside, if the caller can gather them.
 void add_claims(ClusterStatus& status, const std::vector<CheckResult>& outside = {});
 
+// Minor releases, such as "3.6".
+struct OlderFormat {
+    std::string running;
+    std::string stored;
+};
+// All members run one release, and those that answer have data in the format of an older one. After
+// an upgrade that ends within seconds; if it stays, a downgrade is prepared.
+std::optional<OlderFormat> older_format_in(const ClusterStatus& status);
+
 // nullptr: the claims were not judged.
 const ClaimVerdict* verdict_on(HealthClaim claim, const ClusterStatus& status);
 

@@ -260,5 +260,26 @@ TEST(ReadBack, WasCompleteUntilTheNextRevisionCame) {
 
 TEST(ReadBack, KeepsABoundedHistory) { EXPECT_LE(history_of_minutes(100).size(), 21U); }
 
+TEST_F(Claims, ItIsUnknownWhetherAClusterHealsWhileADowngradeIsPrepared) {
+    agent::ClusterStatus prepared = agent::merge({.desired = 3}, agents);
+    for (agent::MemberReport& member : prepared.members) {
+        member.etcd_version = "3.6.16";
+        member.storage_version = "3.5";
+    }
+    add_claims(prepared);
+    EXPECT_EQ(verdict_on(HealthClaim::heals, prepared)->truth, Truth::unknown);
+    prepared.members[2].ready = false;
+    prepared.members[2].storage_version.clear();
+    EXPECT_THAT(render_status(prepared, Colour::none), HasSubstr("to cancel it"));
+}
+
+TEST_F(Claims, TheBackupHasEveryChangeOnlyAsFarAsItWasReadBack) {
+    back_up();
+    EXPECT_THAT(text(), HasSubstr("has every change up to"));
+    for (agent::AgentStatus& one : agents)
+        one.evidence.backup->lag = minutes(1);
+    EXPECT_THAT(text(), HasSubstr("has not been read back that far"));
+}
+
 }  // namespace
 }  // namespace quorate::cli

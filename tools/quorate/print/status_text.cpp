@@ -17,6 +17,9 @@
 namespace quorate::cli {
 namespace {
 
+// How much older than the writer's report a reading may be that a command has just renewed.
+constexpr Span readers_lag_max = seconds(15);
+
 using agent::MemberReport;
 using agent::Phase;
 
@@ -84,14 +87,15 @@ std::string backup_summary(const agent::ClusterStatus& status) {
     const auto& age = status.restorable_age;
     if (is_failing && !age) return "; the backup is failing";
     if (!backup.age || backup.progress.stored_until == Instant{}) return "; the backup is starting";
-    if (!age) return "; no replica has read the backup back";
+    const bool fails = truth_of(HealthClaim::restorable, status) == Truth::fails;
+    if (!age)
+        return fails ? "; the backup cannot be read back" : "; no replica has read the backup back";
     const auto offers_restore = [](const quorate::Finding& one) {
         return one.topic == Topic::risk && one.next_step.is(ActionKind::plan_restore);
     };
     if (std::ranges::any_of(status.problems, offers_restore))
         return "; it has lost writes that the backup has";
-    const bool is_refuted = !needs_attention(backup.health) &&
-                            truth_of(HealthClaim::restorable, status) == Truth::fails;
+    const bool is_refuted = !needs_attention(backup.health) && fails;
     return "; backed up " + kubectl::age_text(*age) + " ago" +
            (is_failing   ? ", but failing now"
             : is_refuted ? ", but not every replica can restore it"
@@ -154,7 +158,8 @@ std::string shared_next_steps(const std::vector<Finding>& alike, const agent::Pr
     return text;
 }
 
-std::string backup_progress(const agent::BackupReport& backup) {
+std::string backup_progress(const agent::ClusterStatus& status) {
+    const agent::BackupReport& backup = status.backup;
     if (!backup.running) return "not running; only the leader's agent runs the backup";
     const agent::BackupProgress& progress = backup.progress;
     const auto time = [](const char* before, Instant at) {
@@ -167,6 +172,11 @@ std::string backup_progress(const agent::BackupReport& backup) {
     if (!backup.continuous)
         return time("newest snapshot from ", progress.stored_until) + age +
                time(", next at ", progress.next_snapshot) + drill;
+    // The writer knows only what it has sent.
+    const auto& read = status.restorable_age;
+    if (!read || *read > backup.age.value_or(Span{}) + readers_lag_max)
+        return time("was written up to ", progress.stored_until) + age +
+               ", but has not been read back that far" + drill;
     const std::string proven = time(", verified up to ", progress.proven_until);
     return time("has every change up to ", progress.stored_until) + age +
            (proven.empty() ? ", not compared with a member yet" : proven) + drill;
@@ -196,22 +206,16 @@ std::string member_table(const MemberReports& members, bool has_own_names, Detai
 // A prepared downgrade looks like the first seconds after an upgrade
 // (docs/etcd-facts.md#downgrades).
 std::string render_downgrade(const agent::ClusterStatus& status) {
-    if (status.phase != Phase::steady || status.members.empty()) return {};
-    const auto releases_of = [](const MemberReport& member) {
-        return std::pair(minor_text(parse_version(member.etcd_version)), member.storage_version);
-    };
-    const auto releases = releases_of(status.members.front());
-    const auto& [running, stored] = releases;
-    if (stored.empty() || parse_version(stored) >= parse_version(running) ||
-        std::ranges::count(status.members, releases, releases_of) < std::ssize(status.members))
-        return {};
+    const auto format = agent::older_format_in(status);
+    if (!format) return {};
     const auto upgrade_to = [&](const std::string& release) {
         return command_line(status.prompt, agent::verb_action({"upgrade", "--etcd", release}));
     };
-    return "etcd " + running + " has data in the format of " + stored +
-           "; after an upgrade, that ends within seconds\n  if it stays, a downgrade is prepared\n "
-           " to go on: " +
-           upgrade_to(stored) + "\n  to cancel it: " + upgrade_to(running) + "\n";
+    return "etcd " + format->running + " has data in the format of " + format->stored +
+           "; after an upgrade, that ends within seconds\n"
+           "  if it stays, a downgrade is prepared, and no lost member can be replaced\n"
+           "  to go on: " +
+           upgrade_to(format->stored) + "\n  to cancel it: " + upgrade_to(format->running) + "\n";
 }
 
 }  // namespace
@@ -428,7 +432,7 @@ std::string render_backup(const agent::ClusterStatus& status) {
         return "backup: none" + (status.backup_step.empty() ? "" : "; " + status.backup_step) +
                "\n";
     const auto is = [&](BackupHealth health) { return backup.running && backup.health == health; };
-    std::string text = "backup to " + backup.store + ": " + backup_progress(backup);
+    std::string text = "backup to " + backup.store + ": " + backup_progress(status);
     text += backup.encrypted ? "; encrypted" : "; not encrypted";
     if (progress.waiting > Bytes{})
         text += "; " + render_size(progress.waiting.value) + " of changes are queued";

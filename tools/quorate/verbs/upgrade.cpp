@@ -6,6 +6,7 @@
 
 #include "adapters/machine/desired.hpp"
 #include "adapters/process/etcd_binary.hpp"
+#include "adapters/status/claims.hpp"
 #include "core/rules/etcd_versions.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/adopt/plan.hpp"
@@ -46,7 +47,9 @@ class Upgrade {
         const std::vector<Version> running =
             status ? running_releases(*status) : std::vector<Version>();
         if (running.empty()) return restart_once();
-        if (status->phase == agent::Phase::steady && is_set_everywhere_ &&
+        // A prepared downgrade may be the reason why the cluster is not steady.
+        if ((status->phase == agent::Phase::steady || older_format_in(*status)) &&
+            is_set_everywhere_ &&
             std::ranges::count(running, wanted().version) == std::ssize(running))
             return leave_as_it_is();
         std::vector<Version> available;
@@ -76,7 +79,12 @@ class Upgrade {
         const machine::Setup setup = QUORATE_TRY(kept_setup(target_.layout()));
         etcd_arguments_ = setup.choices.etcd_arguments;
         const std::string named = arguments_.etcd.empty() ? setup.etcd.string() : arguments_.etcd;
-        binaries_.push_back(QUORATE_TRY(process::find_etcd(named)));
+        auto found = process::find_etcd(named);
+        // `status` names the release that runs in this way, also if it is not a bundled one.
+        if (auto set = process::find_etcd(setup.etcd);
+            !found && set && minor_text(set->version) == named)
+            found = std::move(set);
+        binaries_.push_back(QUORATE_TRY(found));
         is_set_everywhere_ = setup.etcd == wanted().path && setup.etcd_of.empty();
         for (const std::string& path : arguments_.through)
             binaries_.push_back(QUORATE_TRY(process::find_etcd(path)));
