@@ -163,7 +163,7 @@ TEST_F(Claims, GiveTheAgeOfTheBackupAsAnotherReplicaHasReadIt) {
 TEST_F(Claims, FailForAStoreThatOnlyTheWriterSees) {
     back_up();
     agents[0].evidence.backup = agents[2].evidence.backup = agent::BackupEvidence{};
-    EXPECT_THAT(text(), HasSubstr("one may fail; no replica has read the backup back\n"));
+    EXPECT_THAT(text(), HasSubstr("one may fail; the backup cannot be read back\n"));
     EXPECT_THAT(text(), HasSubstr("replicas 0, 2: it finds no backup of this cluster in file:"));
 }
 
