@@ -121,7 +121,9 @@ Failure failure_of(const Answer& answer, const Resource& resource) {
             words != answer.body.end() && words->is_string())
             what = words->get<std::string>();
     if (answer.status == 403)
-        what += "; grant this permission in the chart's Role (templates/rbac.yaml)";
+        what +=
+            "; grant this permission in the chart's Role (templates/rbac.yaml; for vCluster, "
+            "the value rbac.role.extraRules)";
     if (answer.status == 401)
         what +=
             "; the token was rejected: check that the service account still exists; if it was "

@@ -96,7 +96,7 @@ Result<Desired> desired_in(const Json& statefulset, const Names& names) {
         return refused("spec.replicas: " + replicas.dump() + "; the maximum is " +
                            std::to_string(limits::replicas_max) + ": scale it down",
                        where);
-    return Desired{replicas.get<std::uint32_t>(),
+    return Desired{names.runs_while_paused ? 1 : replicas.get<std::uint32_t>(),
                    text_field(statefulset, "/spec/podManagementPolicy") == "Parallel"
                        ? PodManagement::parallel
                        : PodManagement::ordered};

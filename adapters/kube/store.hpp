@@ -23,6 +23,8 @@ namespace quorate::kube {
 struct Names {
     std::string statefulset;
     std::string space;
+    // The agent's pod is not one of the StatefulSet, and runs replica 0 while that has no replicas.
+    bool runs_while_paused = false;
 };
 
 // Name, namespace and labels of an object that the agents create.

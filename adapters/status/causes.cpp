@@ -177,7 +177,7 @@ Finding agents_are_refused(const AgentConfig& config) {
     if (config.adopted) return owner_refuses_agents(config);
     const std::string etcdctl =
         (in_a_pod(config) ? "kubectl exec -it " + pod_of(config) + " --namespace " +
-                                namespace_of(config) + " -- "
+                                namespace_of(config) + " --container quorate -- "
                           : "") +
         "etcdctl --user root ";
     const std::string user = std::string("\"") + pki::client_name + "\"";

@@ -33,7 +33,7 @@ ShellWords verb_at(const Prompt& prompt, ShellWords words) {
 ShellWords etcdctl_at(const Prompt& prompt, const ShellWords& words) {
     if (is_kubectl(prompt))
         return ShellWords{"kubectl", "exec", "statefulset/" + prompt.statefulset} + prompt.flags +
-               ShellWords{"--", "etcdctl"} + words;
+               ShellWords{"--container", "quorate", "--", "etcdctl"} + words;
     if (prompt.client_env.empty()) return ShellWords{"etcdctl"} + words;
     return ShellWords{".", prompt.client_env, "&&", "etcdctl"} + words;
 }

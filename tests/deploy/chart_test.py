@@ -16,7 +16,6 @@ import shutil
 import subprocess
 import sys
 import tempfile
-import textwrap
 import unittest
 
 ROOT = pathlib.Path(sys.argv[1])
@@ -356,10 +355,10 @@ class Notes(unittest.TestCase):
         self.assertNotIn("q-client:", self.notes("policies.networkPolicy.enabled=false"))
         self.assertNotIn("exec", self.notes("controlPlane.statefulSet.highAvailability.replicas=0"))
 
-    def test_the_values_for_vcluster_are_those_of_the_file_beside_the_chart(self):
+    def test_a_vcluster_that_is_a_client_gets_its_values(self):
         notes = json.loads(self.notes("quorate.clients={vcluster,shop}").partition("notes: ")[2])
-        values = re.sub(r"#.*\n", "", (ROOT / "deploy/vcluster-values.yaml").read_text())
-        self.assertIn(textwrap.indent(values.replace(" db", " q"), "  "), notes)
+        for part in ("endpoint: q:2379", "secretName: q-client-vcluster"):
+            self.assertIn(part, notes)
         self.assertIn("Secret q-client-shop", notes)
 
     def test_data_that_goes_with_its_pod_is_warned_of(self):

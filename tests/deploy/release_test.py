@@ -83,7 +83,7 @@ class Release(unittest.TestCase):
         self.assertEqual(self.file("SHA256SUMS").read_text(), (self.path / "two/SHA256SUMS").read_text())
 
     def test_packed_files_do_not_carry_the_time_of_the_run(self):
-        listed = run("dpkg-deb", "--contents", self.file("quorate_*.deb")) + run("tar", "-tvf", self.file("quorate-*.tgz"))
+        listed = run("dpkg-deb", "--contents", self.file("quorate_*.deb")) + run("tar", "-tvf", self.file("quorate-[0-9]*.tgz"))
         self.assertNotIn(time.strftime(" %Y-%m-%d "), listed)
 
     def test_every_file_has_a_checksum(self):
@@ -163,7 +163,7 @@ class Release(unittest.TestCase):
         self.assertIn("status", run(self.tree / "usr/bin/kubectl_complete-quorate", "st"))
 
     def test_the_chart_is_complete(self):
-        self.unpack("quorate-*.tgz")
+        self.unpack("quorate-[0-9]*.tgz")
         run("diff", "--recursive", ROOT / "deploy/chart", self.tree)
 
     def test_the_chart_etcd_has_the_shared_templates_as_files(self):
@@ -172,7 +172,9 @@ class Release(unittest.TestCase):
         self.assertFalse((self.tree / "quorate").is_symlink())
 
     def test_the_values_for_vcluster_are_there(self):
-        run("diff", ROOT / "deploy/vcluster-values.yaml", self.file("vcluster-values.yaml"))
+        run("diff", ROOT / "deploy/quorate.yaml", self.file("quorate.yaml"))
+        self.unpack("quorate-vcluster-*.tgz")
+        run("diff", "--recursive", ROOT / "deploy/vcluster", self.tree)
 
     def test_bad_input_gets_one_line_and_changes_nothing(self):
         for build, out in ((BUILD, self.here), (self.tree, self.here / "new"), (BUILD, self.here / "no/parent")):

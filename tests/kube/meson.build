@@ -21,6 +21,7 @@ kube_e2e = executable('kube_e2e',
   'simulator_test.cpp',
   'statefulset_test.cpp',
   'strict_cluster_test.cpp',
+  'vcluster_test.cpp',
   'waiting_pods_test.cpp',
   'killed_changes_test.cpp',
   'support/cluster.cpp',
@@ -42,6 +43,7 @@ cases_in_full_runs = [
   'Backup.*',
   'Damage.ADeletedClaim*UnderOrderedReady',
   'Kubectl.StatusExplainAndMembersDescribeALiveCluster',
+  'InVCluster.MovesInFromSQLiteAndHeals',
   'WaitingPods.AnUpgradeWaitsForAPodThatIsDown',
 ]
 kube_cases = ':'.join(cases_in_full_runs)

@@ -213,8 +213,9 @@ container_pid() {
     local pod=$1 node=$2 container=${3-} namespace=default id wanted pid numbers
     [[ $pod != */* ]] || { namespace=${pod%/*} pod=${pod#*/}; }
     # Statuses are sorted by name.
-    id=$(kubectl get pod "$pod" --namespace "$namespace" \
-        --output jsonpath='{.spec.containers[0].name}{"\n"}{range .status.containerStatuses[*]}{.name} {.containerID}{"\n"}{end}' |
+    local each='[*]}{.name} {.containerID}{"\n"}{end}'
+    id=$(kubectl get pod "$pod" --namespace "$namespace" --output \
+        "jsonpath={.spec.containers[0].name}{\"\n\"}{range .status.containerStatuses$each{range .status.initContainerStatuses$each" |
         awk -v name="$container" 'NR == 1 { first = $1; next } $1 == (name == "" ? first : name) { print $2 }')
     id=${id#containerd://}
     [[ -n $id ]] || die "pod $pod has no container yet"

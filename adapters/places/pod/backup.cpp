@@ -90,7 +90,9 @@ agent::BackupSpec backup_spec_of(const std::filesystem::path& config,
     backup.how_to_change = "update the Secret, or quorate.backup in the Helm values";
     backup.details = [names, pod](const agent::BackupSettings& settings) {
         using Words = std::vector<std::string>;
-        if (settings.pod.empty()) return Words{"kubectl", "logs", pod, "--namespace", names.space};
+        if (settings.pod.empty())
+            return Words{"kubectl", "logs",        pod,        "--container",
+                         "quorate", "--namespace", names.space};
         return Words{"kubectl",
                      "describe",
                      "replicasets,pods",

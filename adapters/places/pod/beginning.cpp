@@ -9,8 +9,10 @@
 
 #include "adapters/base/files.hpp"
 #include "adapters/base/own_program.hpp"
+#include "adapters/kube/vcluster.hpp"
 #include "adapters/places/pod/backup.hpp"
 #include "adapters/places/pod/identity.hpp"
+#include "adapters/places/pod/vcluster.hpp"
 #include "adapters/seed/consent.hpp"
 #include "adapters/seed/restore_source.hpp"
 
@@ -59,10 +61,19 @@ Failure with_values_of_begin_from(Failure failure) {
 }
 
 // A pod knows neither its chart nor its release, which by default names the StatefulSet.
-std::string helm_upgrade_of_release() {
+kube::ValuesCommand values_command() {
     const auto pod = this_pod();
-    return "helm upgrade " + (pod ? pod->names.statefulset : "RELEASE") + " CHART --namespace " +
-           variable("POD_NAMESPACE") + " --reuse-values";
+    kube::ValuesCommand command = kube::command_for_values(
+        {pod ? pod->names.statefulset : "RELEASE", variable("POD_NAMESPACE")},
+        vcluster_volume().has_value());
+    // vCluster's pods get new values only as new pods, and a rollout waits for pods that serve.
+    if (vcluster_volume()) command.afterwards += ", and delete its pods";
+    return command;
+}
+
+Result<void> with_afterwards(Result<void> refusal, const kube::ValuesCommand& command) {
+    if (!refusal) refusal.error().what += command.afterwards;
+    return refusal;
 }
 
 // Waits for the API server: without the record nothing can be decided.
@@ -94,13 +105,13 @@ Result<void> check_empty_beginning(const agent::AgentConfig& agent, RecordStore&
     const std::string backups = variable("QUORATE_BACKUP_STORE");
     if (backups.empty() || variable("QUORATE_BEGIN_EMPTY") == "true") return {};
     if (!volume_is_empty(agent) || cluster_is_founded(store, warn)) return {};
-    const std::string upgrade = helm_upgrade_of_release();
-    return agent::check_new_cluster_beside(backups,
-                                           "to restore a backup, run its command, with the chart "
-                                           "that you installed as CHART; to begin empty, run " +
-                                               upgrade + " --set quorate.beginFrom.empty=true",
-                                           std::nullopt,
-                                           backup::helm_upgrade_for(upgrade, backups));
+    const kube::ValuesCommand upgrade = values_command();
+    return agent::check_new_cluster_beside(
+        backups,
+        "to restore a backup, run its command, with the chart that you installed as CHART; to "
+        "begin empty, run " +
+            upgrade.line + " --set quorate.beginFrom.empty=true" + upgrade.afterwards,
+        std::nullopt, backup::helm_upgrade_for(upgrade.line, backups));
 }
 
 }  // namespace
@@ -126,11 +137,27 @@ Result<void> check_deployed_etcd(const agent::AgentConfig& agent, RecordStore& s
     if ((answer && answer->status == 404) || cluster_is_founded(store, warn)) return {};
     if (!answer) return tl::unexpected(answer.error());
     if (!answer->ok()) return tl::unexpected(kube::failure_of(*answer, claim));
+    if (vcluster_volume())
+        return refused(
+            "has the data of the deployed etcd, and this etcd would start empty; go back with helm "
+            "rollback, and see docs/kubernetes/vcluster.md#move-in. To start without that data, "
+            "set quorate.deployedEtcd.abandoned: true",
+            "the claim " + claim.name);
     return refused(
         "has the data of the deployed etcd, and this etcd would start empty; set "
         "controlPlane.backingStore.etcd.embedded.migrateFromDeployedEtcd: true to copy the data, "
         "or quorate.deployedEtcd.abandoned: true to start without it",
         "the claim " + claim.name);
+}
+
+Result<void> check_former_store(const agent::AgentConfig& agent, RecordStore& store,
+                                const kube::Client& client, const Warn& warn) {
+    const bool may_found = agent.self == Ordinal{0} && agent.restore.begins_with.empty();
+    const bool is_abandoned = variable("QUORATE_DEPLOYED_CLAIM").empty();
+    if (!vcluster_volume() || !may_found || is_abandoned || !volume_is_empty(agent) ||
+        cluster_is_founded(store, warn))
+        return {};
+    return check_vcluster_is_new(client, QUORATE_TRY(this_pod()).names);
 }
 
 Result<void> fetch_beginning(const std::filesystem::path& config, const agent::Staging& staging,
@@ -146,9 +173,11 @@ Result<void> fetch_beginning(const std::filesystem::path& config, const agent::S
         source.tls = job.seed.tls;
         source.is_adopted = job.seed.is_adopted;
         const auto title = stage_source(staging, job.seed.volume, source, Revision{}, warn);
-        if (!title)
-            QUORATE_TRY(agent::check_is_chosen(
-                source, backup::helm_upgrade_for(helm_upgrade_of_release(), source.place)));
+        if (const kube::ValuesCommand upgrade = values_command(); !title)
+            QUORATE_TRY(
+                with_afterwards(agent::check_is_chosen(
+                                    source, backup::helm_upgrade_for(upgrade.line, source.place)),
+                                upgrade));
         if (!title) return tl::unexpected(with_values_of_begin_from(title.error()));
         warn("no volume has data; starting from snapshot " + *title);
         return {};

@@ -32,6 +32,11 @@ Result<void> choose_beginning(agent::AgentConfig& agent, RecordStore& store, con
 Result<void> check_deployed_etcd(const agent::AgentConfig& agent, RecordStore& store,
                                  const kube::Client& client, const Warn& warn);
 
+// After choose_beginning(). Refused: replica 0 would found an empty cluster for a virtual cluster
+// that has run on another store.
+Result<void> check_former_store(const agent::AgentConfig& agent, RecordStore& store,
+                                const kube::Client& client, const Warn& warn);
+
 // The agent::FetchBeginning of a pod. Reads the values again, from the ConfigMap in the directory
 // `config`, so that the next attempt uses corrected ones.
 Result<void> fetch_beginning(const std::filesystem::path& config, const agent::Staging& staging,

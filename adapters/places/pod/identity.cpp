@@ -48,7 +48,8 @@ Result<Pod> this_pod() {
                            " is out of range; the maximum replica count is " +
                            std::to_string(limits::replicas_max) + ": scale the StatefulSet down",
                        "POD_NAME");
-    return Pod{{replica->set, space}, service, replica->ordinal, variable("POD_UID")};
+    const kube::Names names{replica->set, space, variable(runs_while_paused_variable) == "true"};
+    return Pod{names, service, replica->ordinal, variable("POD_UID")};
 }
 
 Result<std::shared_ptr<const kube::Client>> api_client() {

@@ -19,6 +19,9 @@ struct Pod {
     std::string name() const { return names.statefulset + "-" + std::to_string(self.value); }
 };
 
+// Set to "true" for kube::Names::runs_while_paused.
+inline constexpr const char* runs_while_paused_variable = "QUORATE_RUNS_WHILE_PAUSED";
+
 // From the variables that the chart sets. Refused: one is missing, or the name is no replica's.
 Result<Pod> this_pod();
 

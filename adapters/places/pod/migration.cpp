@@ -17,6 +17,7 @@
 #include "adapters/migration/open_source.hpp"
 #include "adapters/migration/run.hpp"
 #include "adapters/migration/survey.hpp"
+#include "adapters/places/pod/vcluster.hpp"
 #include "adapters/revisions/import/kine.hpp"
 #include "adapters/seed/consent.hpp"
 #include "core/rules/record_edits.hpp"
@@ -31,11 +32,20 @@ constexpr const char* kine_files[] = {"state.db", "server/db/state.db"};
 constexpr const char* completed_note = "migrated";
 constexpr const char* staged_copy = "migration-copy";
 
+fs::path kine_folder(const disk::Volume& volume) { return vcluster_volume().value_or(volume.root); }
+
 std::vector<fs::path> kine_databases(const disk::Volume& volume) {
     std::vector<fs::path> found;
     for (const char* name : kine_files)
-        if (present(volume.root / name)) found.push_back(volume.root / name);
+        if (revisions::kine_database_is_present(kine_folder(volume) / name))
+            found.push_back(kine_folder(volume) / name);
     return found;
+}
+
+// An upgrade of vCluster that lacks Quorate's values selects SQLite, its default.
+Result<void> block_sqlite_of_vcluster() {
+    if (!vcluster_volume()) return {};
+    return revisions::block_kine(*vcluster_volume() / kine_files[0]);
 }
 
 // Reads the record until `is_final` says so. False: `stop` was requested first. The API server
@@ -252,6 +262,8 @@ Result<void> PodMigration::begin(agent::AgentConfig& agent) {
         QUORATE_TRY(files.read_state()).value_or(migration::MigrationState{});
     if (state.phase == MigrationPhase::done && !present(seed_.volume.root / completed_note))
         QUORATE_TRY(finish());
+    // A full disk must not keep etcd from starting.
+    if (const auto blocked = block_sqlite_of_vcluster(); !blocked) warn_(text_of(blocked.error()));
     if (!QUORATE_TRY(is_needed(may_be_closed(state)))) return {};
     if (state.phase == MigrationPhase::switching &&
         agent::is_staged(seed_.volume.root / staged_copy))
@@ -285,6 +297,12 @@ Result<bool> PodMigration::is_needed(bool is_interrupted) {
         const auto report = QUORATE_TRY(disk::examine(seed_.volume));
         if (report.shape != DiskShape::empty || report.identity ||
             is_founded(current_record(*store_, warn_))) {
+            // vCluster may have run on that file since, so either store may be the newer one.
+            if (vcluster_volume() && !files.empty())
+                return refused(
+                    "exists beside data in etcd, and either may be the newer one; see "
+                    "docs/kubernetes/vcluster.md#go-back",
+                    files.front());
             for (const fs::path& file : files)
                 warn_(file.string() +
                       ": was not migrated, because this cluster already has data in etcd. If the "
@@ -332,7 +350,8 @@ Result<void> PodMigration::finish() {
         state.value_or(migration::MigrationState{}).result.message +
         (deployed_ ? ", which refuses writes from now on" : ", which is now state.db.migrated");
     for (const char* name : kine_files)
-        QUORATE_TRY(revisions::rename_migrated_kine(seed_.volume.root / name));
+        QUORATE_TRY(revisions::rename_migrated_kine(kine_folder(seed_.volume) / name));
+    QUORATE_TRY(block_sqlite_of_vcluster());
     QUORATE_TRY(remove_tree(seed_.volume.root / staged_copy));
     log_progress(line);
     notices_->report({Notice::Kind::normal, Notice::About::replica, "Migrated", line});

@@ -37,8 +37,12 @@ Result<std::optional<DeployedEtcd>> deployed_etcd(const vcluster::Config& config
     for (std::string url; std::getline(urls, url, ',');)
         deployed.members.push_back(url);
     const std::filesystem::path keys = "/run/deployed-etcd";
-    deployed.tls =
-        etcd::Tls{keys / "etcd-ca.crt", keys / "etcd-server.crt", keys / "etcd-server.key"};
+    const auto file = [&keys](const char* name, const char* usual) {
+        return variable(name).empty() ? keys / usual : std::filesystem::path(variable(name));
+    };
+    deployed.tls = etcd::Tls{file("QUORATE_DEPLOYED_CA", "etcd-ca.crt"),
+                             file("QUORATE_DEPLOYED_CERT", "etcd-server.crt"),
+                             file("QUORATE_DEPLOYED_KEY", "etcd-server.key")};
     if (const char* words = std::getenv("QUORATE_DEPLOYED_ACCEPT_LOSS")) {
         const auto consent = consent_of(words);
         if (!consent)
@@ -167,6 +171,8 @@ agent::AgentResult PodPlace::prepare(agent::AgentConfig& config) {
         return ends_with(Exit::snapshot, migrates.error());
     if (auto chosen = choose_beginning(config, *store_, spec_.warn); !chosen)
         return ends_with(Exit::snapshot, chosen.error());
+    if (auto is_new = check_former_store(config, *store_, *spec_.client, spec_.warn); !is_new)
+        return ends_with(Exit::snapshot, is_new.error());
     return {};
 }
 

@@ -16,6 +16,10 @@ namespace fs = std::filesystem;
 // Its deletion is the only record of the last revision when that row is gone.
 constexpr std::string_view high_water = "quorate-highwater";
 
+// SQLite takes an empty file for an empty database.
+constexpr std::string_view blocking_text =
+    "This file keeps kine from starting empty. The data is in the etcd that Quorate runs.\n";
+
 // A state.db-wal of another moment gives a database that can be read, and lacks rows.
 Result<void> check_whole(sql::Connection& database, const fs::path& file) {
     std::string found;
@@ -131,7 +135,17 @@ Result<void> read_kine(const fs::path& file, const fs::path& to, Bytes size_max)
     return read;
 }
 
+Result<void> block_kine(const fs::path& database) {
+    return present(database) ? Result<void>() : replace_file(database, blocking_text);
+}
+
+bool kine_database_is_present(const fs::path& database) {
+    return present(database) &&
+           read_file(database, blocking_text.size()).value_or(std::nullopt) != blocking_text;
+}
+
 Result<void> rename_migrated_kine(const std::string& database) {
+    if (present(database) && !kine_database_is_present(database)) return {};
     for (const char* part : {"", "-wal", "-shm"})
         if (present(database + part))
             QUORATE_TRY(move_durably(database + part, database + ".migrated" + part));

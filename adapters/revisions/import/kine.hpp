@@ -22,6 +22,12 @@ Result<void> read_kine(const std::filesystem::path& database, const std::filesys
 // belongs to it, so it can still be opened.
 Result<void> rename_migrated_kine(const std::string& database);
 
+// Unless something has the name `database`, gives it to a small file that is no database. kine then
+// fails to start, where it would have begun an empty store.
+Result<void> block_kine(const std::filesystem::path& database);
+// Whether something other than that small file has this name.
+bool kine_database_is_present(const std::filesystem::path& database);
+
 // The same as read_kine() from an open connection, in one or more passes.
 class KineCopy {
   public:

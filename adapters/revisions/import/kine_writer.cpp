@@ -7,6 +7,7 @@
 #include "adapters/base/sha256.hpp"
 #include "adapters/disk/proto_reader.hpp"
 #include "adapters/revisions/content.hpp"
+#include "adapters/revisions/import/kine.hpp"
 #include "adapters/revisions/import/kine_log.hpp"
 #include "adapters/revisions/record.hpp"
 #include "adapters/sql/connection.hpp"
@@ -127,7 +128,7 @@ class KineWriter {
 
 Result<KineContent> write_kine(const std::filesystem::path& snapshot,
                                const std::filesystem::path& to) {
-    if (present(to)) return refused("already exists; specify a new file", to);
+    if (kine_database_is_present(to)) return refused("already exists; specify a new file", to);
     const Scratch unfinished(to.string() + ".unfinished");
     QUORATE_TRY(replace_file(unfinished.path(), ""));
     Result<KineContent> written;

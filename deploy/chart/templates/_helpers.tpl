@@ -1,5 +1,6 @@
 {{/* Names, labels and derived values that several templates share. The chart etcd renders these templates too
-     (deploy/etcd/templates/objects.yaml); only there .Owner is set. */}}
+     (deploy/etcd/templates/objects.yaml); only there .Owner is set. The chart quorate-vcluster uses them too
+     (deploy/vcluster/templates/values.yaml); only there .InVCluster is set. */}}
 
 {{/* The StatefulSet's name, from which all others are made. Its pods carry it with a hash in a label of 63 letters.
      As a dependency the chart adds its own name or alias, because the parent may use the name of the release. */}}
@@ -7,7 +8,10 @@
 {{- $name := .Release.Name -}}
 {{- if contains "/charts/" .Template.BasePath }}{{ $name = printf "%s-%s" $name .Chart.Name }}{{ end -}}
 {{- $name = .Values.fullnameOverride | default $name -}}
-{{- if gt (len $name) 52 -}}
+{{- if .InVCluster -}}
+{{- /* One file serves every virtual cluster, so Kubernetes fills the name in. */ -}}
+{{- $name = "$(VCLUSTER_NAME)" -}}
+{{- else if gt (len $name) 52 -}}
 {{- fail (printf "the name %s has %d characters, but a StatefulSet's name is limited to 52; choose a shorter release name, or set fullnameOverride" $name (len $name)) -}}
 {{- else if not (regexMatch "^[a-z]([-a-z0-9]*[a-z0-9])?$" $name) -}}
 {{- fail (printf "the name %s cannot be that of a Service, which begins with a letter and has only lowercase letters, digits and hyphens; choose another release name, or set fullnameOverride" $name) -}}

@@ -93,7 +93,7 @@ func main() {
 	}
 	inPods := options.checkout != ""
 	for _, plan := range plans {
-		if (plan.place == pods) != inPods {
+		if isOfPods(plan.place) != inPods {
 			fmt.Printf("%v needs a run of its own, with %s\n", plan, commandFor(plan))
 			os.Exit(2)
 		}
@@ -112,7 +112,7 @@ func main() {
 }
 
 func commandFor(plan Plan) string {
-	if plan.place == pods {
+	if isOfPods(plan.place) {
 		return "tests/history/run --laws --pods"
 	}
 	return "tests/history/run --laws"

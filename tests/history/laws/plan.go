@@ -44,7 +44,7 @@ func parseItems(text string) (items []Item) {
 
 func parsePlan(text string) (Plan, error) {
 	parts := strings.Split(text, "/")
-	if len(parts) != 4 || places[parts[0]] == nil && parts[0] != pods || !slices.Contains(kindsOfData, parts[1]) {
+	if len(parts) != 4 || places[parts[0]] == nil && !isOfPods(parts[0]) || !slices.Contains(kindsOfData, parts[1]) {
 		return Plan{}, fmt.Errorf("%s is not PLACE/DATA/THINGS/PROBES", text)
 	}
 	p := Plan{parts[0], parts[1], parseItems(parts[2]), parseItems(parts[3])}

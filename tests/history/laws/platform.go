@@ -46,8 +46,8 @@ type Platform interface {
 }
 
 func siteFor(options Options, place string) *Site {
-	if place == pods {
-		return newNamespace(options)
+	if isOfPods(place) {
+		return newNamespace(options, place == vcluster)
 	}
 	from := original(options, place)
 	site := newSite(options, places[place], "round")

@@ -118,6 +118,9 @@ func ofObjects() []*Thing {
 	ofAgents := func(name, what, source, objects string) *Thing {
 		return &Thing{name: name, what: what, source: source, machinesMax: 1, apply: eachRuns("k delete " + objects)}
 	}
+	deleteConfig := ofChart("delete-config", "the ConfigMap with the settings is missing",
+		"openshift/cluster-etcd-operator#513", "configmap/db-config", `db-config`)
+	deleteConfig.needsOwnChart = true
 	return []*Thing{
 		ofChart("delete-service", "the Service for clients is deleted", "zalando/postgres-operator#1299",
 			"service/db", `service "?db([^-]|$)`),
@@ -127,8 +130,7 @@ func ofObjects() []*Thing {
 			"rolebinding/db", `RoleBinding|RBAC|\bRole db`),
 		ofChart("delete-account", "the ServiceAccount is missing", "zalando/postgres-operator#433",
 			"serviceaccount/db", `service ?account[^:/]`),
-		ofChart("delete-config", "the ConfigMap with the settings is missing", "openshift/cluster-etcd-operator#513",
-			"configmap/db-config", `db-config`),
+		deleteConfig,
 		ofAgents("delete-authority", "the Secret with the CA is deleted", "cozystack/cozystack#671", "secret/db-etcd-certs"),
 		ofAgents("prune-record", "a GitOps tool prunes the cluster record", "argoproj/argo-cd#5792",
 			"configmap/db-record"),

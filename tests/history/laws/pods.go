@@ -21,9 +21,13 @@ import (
 
 const (
 	pods = "pods"
+	// The agent is a sidecar in the pods of tests/kube/vcluster-chart.
+	vcluster = "vcluster"
 	// Of a pod that has none. Nothing listens there.
 	noAddress = "127.0.0.2"
 )
+
+func isOfPods(place string) bool { return place == pods || place == vcluster }
 
 // Namespace is the platform of pods.
 type Namespace struct {
@@ -31,14 +35,16 @@ type Namespace struct {
 	name         string
 	firstNodes   map[*Machine]string // things are done to these, so that they are undone on the same
 	touchedNodes bool
+	inVCluster   bool
 	stopWatch    context.CancelFunc
 	watching     sync.WaitGroup
 }
 
-func newNamespace(options Options) *Site {
+func newNamespace(options Options, inVCluster bool) *Site {
 	s := &Site{options: options, dir: filepath.Join(options.work, "round")}
 	// That of an earlier round may still be terminating.
-	n := &Namespace{Site: s, name: fmt.Sprintf("laws-%06x", rand.Intn(1<<24)), firstNodes: map[*Machine]string{}}
+	n := &Namespace{Site: s, name: fmt.Sprintf("laws-%06x", rand.Intn(1<<24)), firstNodes: map[*Machine]string{},
+		inVCluster: inVCluster}
 	s.platform = n
 	for _, letter := range machineNames {
 		s.machines = append(s.machines, &Machine{name: string(letter), site: s})
@@ -72,7 +78,26 @@ func (n *Namespace) watchAddresses(ctx context.Context) {
 
 func podOf(m *Machine) string { return fmt.Sprint("db-", strings.Index(machineNames, m.name)) }
 
-func (n *Namespace) chart() string { return filepath.Join(n.options.checkout, "deploy/chart") }
+func (n *Namespace) chart() string {
+	if n.inVCluster {
+		return filepath.Join(n.options.checkout, "deploy/vcluster")
+	}
+	return filepath.Join(n.options.checkout, "deploy/chart")
+}
+
+// helmFunctions gives scripts `install` and `upgrade`, which takes --set, and the place of the agent's data in a claim.
+func (n *Namespace) helmFunctions() string {
+	if !n.inVCluster {
+		return `FOLDER=. PORT=2379
+			install() { helm install db "$CHART" --namespace $SPACE --create-namespace --values values.yaml; }
+			upgrade() { helm upgrade db "$CHART" --namespace $SPACE --reuse-values "$@"; }`
+	}
+	return `FOLDER=quorate PORT=443
+		install() { upgrade; }
+		upgrade() { helm template "$CHART" --values values.yaml "$@" >quorate.yaml
+			helm upgrade --install db "$TOOLS/../tests/kube/vcluster-chart" --namespace $SPACE --create-namespace \
+				--values values.yaml --values quorate.yaml; }`
+}
 
 func (n *Namespace) do(text string) error { return script(text)(nil, n.machines[0]) }
 
@@ -99,7 +124,7 @@ func (n *Namespace) start(r *Round) {
 	check(os.WriteFile(filepath.Join(n.dir, "values.yaml"), []byte(text), 0o644))
 	r.log("namespace %s", n.name)
 	err := n.do(`mkdir --mode 777 "$STORE"
-		helm install db "$CHART" --namespace $SPACE --create-namespace --values values.yaml
+		install
 		k rollout status statefulset/db; k wait --for create secret/db-client-shop --timeout 3m
 		for file in ca.crt tls.crt tls.key; do
 			k get secret db-client-shop --template "{{index .data \"$file\" | base64decode}}" >client/$file; done`)
@@ -140,7 +165,7 @@ func (n *Namespace) keepLogs(dir string) {
 	_ = n.do(fmt.Sprintf(`cd '%s'; k get pods,pvc,services,nodes,events --output wide >objects.log
 		k get configmap db-record --output yaml >record.yaml || true
 		for POD in db-0 db-1 db-2; do
-			k logs $POD --request-timeout 10s >$POD.log || true
+			k logs $POD --all-containers --request-timeout 10s >$POD.log || true
 			mkdir $POD; from=$(volume) && cp -r "$from/log" "$from/journal" $POD || true; done`, dir))
 }
 
@@ -163,17 +188,17 @@ func (n *Namespace) prelude(m *Machine) string {
 		k() { kubectl --namespace $SPACE "$@"; }
 		lab() { "$TOOLS/e2e-kube" "$@"; }
 		copy() { "$TOOLS/kube/copy-namespace" $SPACE saved "$@"; }
-		upgrade() { helm upgrade db "$CHART" --namespace $SPACE --reuse-values "$@"; }
+		%s
 		node() { k get pod $POD --output 'jsonpath={.spec.nodeName}'; }
 		power_on() { lab node-run $1 true || lab node-start $1; }
 		volume() { name=$(k get pvc data-$POD --output 'jsonpath={.spec.volumeName}') &&
-			test -n "$name" && echo "$QUORATE_KUBE_HOME/volumes/$name"; }
+			test -n "$name" && echo "$QUORATE_KUBE_HOME/volumes/$name/$FOLDER"; }
 		wipe() { data=$(volume)/etcd/member; first=$(lab container-pid $SPACE/$POD $(node) quorate)
 			etcd=$(pgrep --ns $first --nslist pid --exact etcd)
 			kill -STOP $etcd; rm -r "$data"; kill -KILL $etcd; }
 		delete_namespace() { kubectl delete namespace $SPACE --wait=false --ignore-not-found
 			k delete pods --all --grace-period 1 --wait=false; }`,
-		n.name, podOf(m), n.firstNodes[m], n.chart(), n.options.checkout, m.address())
+		n.name, podOf(m), n.firstNodes[m], n.chart(), n.options.checkout, m.address(), n.helmFunctions())
 }
 
 // The plugin asks all pods.
@@ -187,7 +212,7 @@ var (
 	// The plugin prints these lines beside its problems.
 	otherFinding = regexp.MustCompile(`.*cannot resolve.*|to start it again: (.*)`)
 	// Of the two ways on that an agent offers, the owner takes the one that keeps the data.
-	beginningFromStore = regexp.MustCompile(`helm upgrade [^;\n]*beginFrom\.store=[^;\s]+`)
+	beginningFromStore = regexp.MustCompile(`helm (upgrade|template) [^;\n]*beginFrom\.store=[^;\s]+`)
 )
 
 func (n *Namespace) parseStatus(output string, s *Status) error {
@@ -197,6 +222,10 @@ func (n *Namespace) parseStatus(output string, s *Status) error {
 	for i, problem := range s.Problems {
 		if printed := beginningFromStore.FindString(problem.text()); printed != "" {
 			s.Problems[i].Command = []string{strings.Replace(printed, "CHART", n.chart(), 1)}
+			if n.inVCluster { // the lab has no program vcluster
+				values := printed[strings.Index(printed, " --set"):]
+				s.Problems[i].Command = []string{n.prelude(n.machines[0]) + "\nupgrade" + values + "; k delete pods --all"}
+			}
 		}
 	}
 	for _, line := range otherFinding.FindAllStringSubmatch(s.text, -1) {
@@ -213,14 +242,14 @@ func (n *Namespace) member(name string) *Machine {
 }
 
 func (n *Namespace) exportBackup(m *Machine, store string) (string, string, error) {
-	output, err := m.run(commandTime, m.script("k exec $POD -- quorate backup get "+store+" --to - >state.db"))
+	output, err := m.run(commandTime, m.script("k exec $POD --container quorate -- quorate backup get "+store+" --to - >state.db"))
 	return filepath.Join(n.dir, "state.db"), output, err
 }
 
 // Only nodes have a route to Services.
 func (n *Namespace) dialService() error {
 	return n.do(`address=$(k get service db --output 'jsonpath={.spec.clusterIP}')
-		lab node-run $(node) timeout 10 bash -c "exec 3<>/dev/tcp/$address/2379"`)
+		lab node-run $(node) timeout 10 bash -c "exec 3<>/dev/tcp/$address/$PORT"`)
 }
 
 // disturbNodes takes the nodes that the pods have now, with any other pod that runs there.

@@ -15,6 +15,7 @@ type Thing struct {
 
 	only          string // a place; without it, both places on machines
 	alsoInPods    bool
+	needsOwnChart bool // it does not fit the place vcluster
 	machinesMax   int  // 0: all
 	hitsAll       bool // it is done to a, b and c
 	takesPower    bool // the machine does not run afterwards
@@ -27,6 +28,9 @@ type Thing struct {
 
 // fits keeps the scripts for machines away from pods, where they would run on this system itself.
 func (t *Thing) fits(place string) bool {
+	if place == vcluster {
+		return t.fits(pods) && !t.needsOwnChart
+	}
 	return t.only == place || t.only == "" && (place != pods || t.alsoInPods)
 }
 

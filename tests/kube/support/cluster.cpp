@@ -102,6 +102,7 @@ Cluster::Cluster(const std::string& name, Options options)
 }
 
 void Cluster::install() const {
+    if (options_.is_in_vcluster) return apply_in_vcluster();
     if (options_.is_only_rendered) return apply_rendered();
     must_helm(helm_command("install", space_, options_, options_.set));
 }
@@ -111,6 +112,20 @@ void Cluster::apply_rendered() const {
     std::ofstream(file) << must_helm(helm_command("template", space_, options_, set_));
     must_kubectl({"apply", "--filename", file, "--prune", "--selector",
                   std::string("app.kubernetes.io/instance=") + release});
+}
+
+void Cluster::apply_in_vcluster() const {
+    const std::string chart = source_root() + "/tests/kube/vcluster-chart";
+    static const Ran imported = run({chart + "/image"});
+    if (imported.status != 0) throw std::runtime_error(imported.err);
+    Words render{
+        "template", source_root() + "/deploy/vcluster", "--set",
+        "controlPlane.statefulSet.highAvailability.replicas=" + std::to_string(options_.replicas)};
+    for (const std::string& value : set_)
+        render.insert(render.end(), {"--set", value});
+    const fs::path file = programs_ / "quorate.yaml";
+    std::ofstream(file) << must_helm(render);
+    must_helm({"upgrade", "--install", release, chart, "--namespace", space_, "--values", file});
 }
 
 Cluster::~Cluster() {
@@ -129,9 +144,9 @@ void Cluster::end() const {
 }
 
 void Cluster::upgrade(const Words& set) const {
-    if (options_.is_only_rendered) {
+    if (options_.is_only_rendered || options_.is_in_vcluster) {
         set_.insert(set_.end(), set.begin(), set.end());
-        return apply_rendered();
+        return install();
     }
     Words words{"upgrade",     release, source_root() + "/deploy/chart",
                 "--namespace", space_,  "--reuse-values"};
@@ -182,9 +197,10 @@ std::string Cluster::node_of(int ordinal) const { return text_at(pod(ordinal), "
 
 int Cluster::restarts(int ordinal) const {
     int restarts = 0;
-    for (const Json& status :
-         pod(ordinal).value("/status/containerStatuses"_json_pointer, Json::array()))
-        restarts += status.value("restartCount", 0);
+    const Json status_of_pod = pod(ordinal).value("status", Json::object());
+    for (const char* list : {"containerStatuses", "initContainerStatuses"})
+        for (const Json& status : status_of_pod.value(list, Json::array()))
+            restarts += status.value("restartCount", 0);
     return restarts;
 }
 
@@ -250,7 +266,7 @@ int Cluster::leader(int replicas) const {
 }
 
 std::string Cluster::logs(int ordinal, bool previous) const {
-    Words words{"logs", pod_name(ordinal)};
+    Words words{"logs", pod_name(ordinal), "--container=quorate"};
     if (previous) words.push_back("--previous");
     return kubectl(words).out;
 }
@@ -288,7 +304,9 @@ pid_t Cluster::agent(int ordinal) const {
 
 fs::path Cluster::volume(int ordinal) const {
     const std::string name = text_at(claim(ordinal), "/spec/volumeName");
-    return name.empty() ? fs::path() : fs::path(volume_directory(name));
+    if (name.empty()) return {};
+    const fs::path directory = volume_directory(name);
+    return options_.is_in_vcluster ? directory / "quorate" : directory;
 }
 
 std::vector<std::string> Cluster::set_aside(int ordinal) const {
@@ -311,7 +329,8 @@ std::string Cluster::picture() const {
     for (int i = 0; i < static_cast<int>(limits::replicas_max); ++i) {
         if (pod(i).is_null()) continue;
         text << "\n--- status " << i << "\n" << status(i).dump();
-        text << "\n--- log " << i << "\n" << kubectl({"logs", pod_name(i), "--tail=40"}).out;
+        text << "\n--- log " << i << "\n"
+             << kubectl({"logs", pod_name(i), "--all-containers", "--tail=40"}).out;
         if (restarts(i) > 0)
             text << "\n--- log " << i << " before it was restarted\n"
                  << kubectl({"logs", pod_name(i), "--previous", "--tail=20"}).out;
@@ -383,7 +402,8 @@ Words Cluster::plugin(Words words) const {
 }
 
 std::string Cluster::etcdctl(int ordinal, Words words) const {
-    words.insert(words.begin(), {"exec", pod_name(ordinal), "--", "etcdctl"});
+    words.insert(words.begin(),
+                 {"exec", pod_name(ordinal), "--container=quorate", "--", "etcdctl"});
     return must_kubectl(std::move(words));
 }
 
@@ -479,8 +499,8 @@ std::string Cluster::unreplayable() const {
 std::string Cluster::replay_output(int ordinal) const { return replay(ordinal, {}).out; }
 
 FollowedLog::FollowedLog(const Cluster& cluster, int ordinal)
-    : follower_({"kubectl", "logs", "--follow", "--namespace", cluster.space(),
-                 std::string(release) + "-" + std::to_string(ordinal)},
+    : follower_({"kubectl", "logs", "--follow", "--container=quorate", "--namespace",
+                 cluster.space(), std::string(release) + "-" + std::to_string(ordinal)},
                 file_) {
     cluster.await("its log", [&] { return !text_of(file_).empty(); });
 }

@@ -14,6 +14,7 @@
 #include "core/model/record.hpp"
 #include "tests/e2e/support/writer.hpp"
 #include "tests/kube/support/lab.hpp"
+#include "tests/support/environment.hpp"
 
 namespace quorate::kube_e2e {
 
@@ -28,6 +29,9 @@ class Cluster {
         // As by a GitOps tool: `helm template`, then `kubectl apply --prune`.
         bool is_only_rendered = false;
         std::string chart = {};  // another than Quorate's own; it gets only `set`
+        // In the pods of tests/kube/vcluster-chart, with the values that deploy/vcluster makes of
+        // `set`. QUORATE_KUBE_IN_VCLUSTER=1 makes this the default of all cases.
+        bool is_in_vcluster = !variable("QUORATE_KUBE_IN_VCLUSTER").empty();
     };
 
     // Returns when helm has finished. await_steady() returns when the cluster has formed.
@@ -58,7 +62,7 @@ class Cluster {
                      const std::string& container = "quorate") const;
     pid_t agent(int ordinal) const;  // 0: none runs; faster than process_in(), and never throws
     std::vector<std::string> set_aside(int ordinal) const;
-    std::filesystem::path volume(int ordinal) const;  // of its claim
+    std::filesystem::path volume(int ordinal) const;  // the agent's /data, in its claim
     std::string picture() const;                      // for failures
 
     // Throws with the picture if the condition does not become true.
@@ -96,13 +100,14 @@ class Cluster {
 
   private:
     void apply_rendered() const;
+    void apply_in_vcluster() const;
     Ran replay(int ordinal, const Words& how) const;
     std::string pod_name(int ordinal) const;
     kube::Resource resource(const std::string& group, const std::string& kind,
                             const std::string& name) const;
 
     const Options options_;
-    mutable Words set_ = options_.set;  // with those of each upgrade, if it is only rendered
+    mutable Words set_ = options_.set;  // with those of each upgrade, if Helm does not keep them
     const std::string space_;
     const TempDir pki_;  // a client's certificate of the cluster's authority
     const TempDir programs_;

@@ -328,7 +328,8 @@ TEST(Prompt, SpellsEachActionForItsPlace) {
          "kubectl quorate resize db --namespace prod --storage 10Gi"},
         {{disarm_alarm},
          ". D/client.env && etcdctl alarm disarm",
-         "kubectl exec statefulset/db --namespace prod -- etcdctl alarm disarm"},
+         "kubectl exec statefulset/db --namespace prod --container quorate -- etcdctl alarm "
+         "disarm"},
         {agent::verb_action({"certificates", "rotate", "--finish"}),
          "quorate certificates rotate --finish --dir D",
          "kubectl quorate certificates rotate db --namespace prod --finish"},

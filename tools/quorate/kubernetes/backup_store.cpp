@@ -86,10 +86,8 @@ Result<void> download(const Cluster& cluster, const Pod& pod, const Words& comma
 }  // namespace
 
 Result<agent::BackupSettings> backup_settings_of(const Cluster& cluster) {
-    const std::string name = cluster.name() + "-config";
-    const Json config = QUORATE_TRY(cluster.get({"configmap", name}));
-    return agent::parse_backup_settings(text_field(config, "/data/backup.json"),
-                                        "backup.json of configmap " + name);
+    return agent::parse_backup_settings(QUORATE_TRY(cluster.config_file("backup.json")),
+                                        "backup.json of " + cluster.name());
 }
 
 void use_key_of_backup(const Cluster& cluster, const std::string& place) {

@@ -249,17 +249,20 @@ class Inquiry {
         const std::string reason = text_field(state, "/state/waiting/reason");
         const std::string message = text_field(state, "/state/waiting/message", reason);
         const std::string since = text_field(pod.object, "/status/startTime");
+        const std::string name = text_field(state, "/name");
+        const bool is_ours = name == "quorate" || name == "control-plane";
         if (mentions(reason, "Image"))
             return pod_finding(
                 "the image " + text_field(state, "/image") + " cannot be pulled: " + message, since,
-                "push the image, or run helm upgrade with the former or corrected values of "
-                "quorate.image (registry, tag, pullSecrets)",
+                is_ours
+                    ? "push the image, or run helm upgrade with the former or corrected values of "
+                      "quorate.image (registry, tag, pullSecrets)"
+                    : "push the image, or correct the values that name it",
                 by_kubectl({"describe", "pod", pod.name}));
         if (!reason.ends_with("Error")) return std::nullopt;
-        return pod_finding(
-            "the container " + text_field(state, "/name") + " cannot start: " + message, since,
-            "create what is missing, or correct the values and delete the pod",
-            by_kubectl({"describe", "pod", pod.name}));
+        return pod_finding("the container " + name + " cannot start: " + message, since,
+                           "create what is missing, or correct the values and delete the pod",
+                           by_kubectl({"describe", "pod", pod.name}));
     }
 
     std::optional<Finding> killed_for_memory(const Pod& pod, const Json& state) const {
@@ -271,10 +274,8 @@ class Inquiry {
             std::time(nullptr) - seconds_in(at).value_or(0) > kill_is_recent_seconds)
             return std::nullopt;
         const std::string name = text_field(state, "/name");
-        std::string limit;
-        for (const Json& one : field(pod.object, "/spec/containers"))
-            if (text_field(one, "/name") == name)
-                limit = text_field(one, "/resources/limits/memory");
+        const std::string limit =
+            text_field(container_in(pod.object, name), "/resources/limits/memory");
         const std::string what = "the kernel killed the container " + name + " for lack of memory";
         const auto bytes = kube::parse_quantity(limit);
         if (!bytes)
@@ -378,8 +379,7 @@ void add_causes(const Cluster& cluster, Picture& picture) {
         auto cause = inquiry.cause_of(pod, answers);
         if (!cause) continue;
         cause->replica = pod.ordinal;
-        cause->doing =
-            answers ? "the agent is running again" : "waits for Kubernetes to run the pod";
+        cause->doing = answers ? "the agent is running" : "waits for Kubernetes to run the pod";
         picture.status.problems.push_back(std::move(*cause));
     }
 }

@@ -5,6 +5,7 @@
 
 #include "adapters/json/field.hpp"
 #include "adapters/json/text.hpp"
+#include "adapters/kube/vcluster.hpp"
 #include "core/rules/placement.hpp"
 #include "tools/quorate/kubernetes/causes.hpp"
 
@@ -30,6 +31,8 @@ std::vector<ObjectName> objects_of_pod(const Json& statefulset) {
 
 // Without a name if the chart has made none.
 ObjectName client_service_of(const Json& statefulset) {
+    if (kube::is_of_vcluster(statefulset))
+        return {"Service", text_field(statefulset, "/metadata/name")};
     return {"Service", text_field(statefulset, "/metadata/annotations/quorate~1client-service")};
 }
 

@@ -5,6 +5,7 @@
 
 #include "adapters/base/word_for.hpp"
 #include "adapters/json/field.hpp"
+#include "adapters/kube/vcluster.hpp"
 #include "adapters/status/claims.hpp"
 #include "adapters/status/status_json.hpp"
 #include "tools/quorate/print/render.hpp"
@@ -17,9 +18,7 @@ using Row = std::vector<std::string>;
 
 // How often etcd's container has restarted; other containers do not count. Null: it never started.
 Json restarts_in(const Json& pod) {
-    for (const Json& status : field(pod, "/status/containerStatuses"))
-        if (text_field(status, "/name") == "quorate") return field(status, "/restartCount");
-    return nullptr;
+    return field(container_status_in(pod, "quorate"), "/restartCount");
 }
 
 Json pod_json(const PodReport& report) {
@@ -85,7 +84,8 @@ Picture picture_of(const Json& statefulset, const std::vector<PodReply>& replies
     // Without answers, the StatefulSet says only whether the cluster is paused.
     if (answers.empty() && desired > 0) status.phase = agent::Phase::unknown;
     status.prompt = agent::prompt_of_kubectl(spoken.name, spoken.flags);
-    status.backup_step = agent::backup_step_in_pods;
+    status.backup_step = kube::is_of_vcluster(statefulset) ? kube::backup_step_in_vcluster
+                                                           : agent::backup_step_in_pods;
     for (const PodReply& one : replies)
         if (const std::string node = text_field(one.pod.object, "/spec/nodeName"); !node.empty())
             status.nodes[one.pod.ordinal] = node;

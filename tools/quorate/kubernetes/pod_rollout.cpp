@@ -54,12 +54,22 @@ std::optional<Finding> waiting_pod(const Cluster& cluster, const Pod& pod) {
 }
 
 std::optional<Finding> stuck_pod(const Cluster& cluster, const Pod& pod) {
-    if (!rolls_by_itself(cluster.statefulset()) ||
-        !kube::holds_up_rollout(pod.object, cluster.statefulset()))
+    // The controller replaces it only once the later pods are ready, and they need its data.
+    const bool lacks_agent = cluster.is_in_vcluster() && pod.object.is_object() &&
+                             !is_terminating(pod) && container_in(pod.object, "quorate").is_null();
+    if (!lacks_agent && (!rolls_by_itself(cluster.statefulset()) ||
+                         !kube::holds_up_rollout(pod.object, cluster.statefulset())))
         return std::nullopt;
     Words command{"kubectl", "delete", "pod", pod.name};
     std::istringstream flags(cluster.spoken().flags);
     command.insert(command.end(), std::istream_iterator<std::string>(flags), {});
+    if (lacks_agent)
+        return Finding{Topic::replica,
+                       pod.ordinal,
+                       Instant{},
+                       "the pod is from before quorate.yaml, and has no agent",
+                       "waits for this pod",
+                       {"delete it; its volume stays", agent::program_action(command)}};
     return Finding{Topic::replica,
                    pod.ordinal,
                    Instant{},
@@ -67,6 +77,24 @@ std::optional<Finding> stuck_pod(const Cluster& cluster, const Pod& pod) {
                    "waits for this pod",
                    {"if the new template repairs the pod, delete it; its volume stays",
                     agent::program_action(command)}};
+}
+
+// The controller replaces the last pod first, and asks nothing about the others. If that pod is the
+// one that is down, it waits for it.
+std::optional<Finding> cost_of_rollout(const Cluster& cluster, const agent::ClusterStatus& status) {
+    const auto serves = [](const agent::MemberReport& member) { return member.ready; };
+    const std::int64_t quorum = cluster.replicas() / 2 + 1;
+    if (!cluster.is_in_vcluster() || quorum >= cluster.replicas() ||
+        std::ranges::count_if(status.members, serves) != quorum || !status.members.back().ready ||
+        pods_remain_to_be_replaced(cluster))
+        return std::nullopt;
+    return Finding{Topic::work,
+                   std::nullopt,
+                   Instant{},
+                   "a rollout would now stop writes each time that it replaces a pod that serves",
+                   "cannot delay it, because vCluster gives a pod only 15 s to end",
+                   {"change no values of vCluster, and delete no pod that serves, until the other "
+                    "replicas serve again"}};
 }
 
 Finding finding_of(const Cluster& cluster, const UnfinishedChange& change) {
@@ -90,6 +118,7 @@ void add_pod_rollout(const Cluster& cluster, Picture& picture) {
     const auto add = [&status](const std::optional<Finding>& finding) {
         if (finding) status.problems.push_back(*finding);
     };
+    add(cost_of_rollout(cluster, status));
     for (const Pod& pod : cluster.pods())
         add(waiting_pod(cluster, pod));
     for (const Pod& pod : cluster.pods())

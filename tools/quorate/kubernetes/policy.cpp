@@ -57,8 +57,9 @@ PodState pod_state_in(const Json& pod) {
     PodState state{text_field(pod, "/metadata/name"), text_field(pod, "/metadata/uid"), ""};
     for (const Json& owner : field(pod, "/metadata/ownerReferences"))
         if (field(owner, "/controller") == true) state.controller = text_field(owner, "/uid");
-    for (const Json& container : field(pod, "/status/containerStatuses"))
-        state.restarts += number_field(container, "/restartCount");
+    for (const char* list : {"/status/containerStatuses", "/status/initContainerStatuses"})
+        for (const Json& container : field(pod, list))
+            state.restarts += number_field(container, "/restartCount");
     state.is_ready = kube::is_ready(pod);
     state.is_terminating = !field(pod, "/metadata/deletionTimestamp").is_null();
     return state;

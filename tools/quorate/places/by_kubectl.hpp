@@ -22,6 +22,7 @@ class KubectlRemote final : public Remote {
     Result<void> print_status(const OutputFormat& format) override;
     Result<ServingMember> member(MemberChoice choice) override;
     std::string causes_outside() const override;
+    bool is_in_vcluster() const override { return cluster_.is_in_vcluster(); }
     Result<std::unique_ptr<questions::Line>> line_to(Ordinal replica) const override;
     Result<std::unique_ptr<CaStore>> ca_store(const std::string& verb) override;
     Result<std::unique_ptr<Clients>> clients(const std::string& verb) override;

@@ -5,6 +5,7 @@
 
 #include "adapters/json/field.hpp"
 #include "adapters/json/text.hpp"
+#include "adapters/kube/vcluster.hpp"
 #include "tools/quorate/clients/clients.hpp"
 #include "tools/quorate/places/by_kubectl.hpp"
 #include "tools/quorate/remote/owners_pods.hpp"
@@ -19,12 +20,10 @@ class ClientSecrets final : public Clients {
     explicit ClientSecrets(const kubectl::Cluster& cluster) : cluster_(cluster) {}
 
     Result<std::vector<ClientRow>> list() const override {
-        const nlohmann::json config =
-            QUORATE_TRY(cluster_.get({"configmap", cluster_.name() + "-config"}));
         std::vector<ClientRow> rows;
         for (const bool uses_gateway : {false, true}) {
             std::istringstream names(
-                text_field(config, uses_gateway ? "/data/gateway-clients" : "/data/clients"));
+                QUORATE_TRY(cluster_.config_file(uses_gateway ? "gateway-clients" : "clients")));
             for (std::string name; names >> name;)
                 rows.push_back({{name, uses_gateway, usual_mount}, secret_of(name)});
         }
@@ -48,11 +47,17 @@ class ClientSecrets final : public Clients {
                            cluster_.name());
         const std::filesystem::path mount =
             client.directory.empty() ? usual_mount : client.directory;
-        return ClientAccess{
-            mount,
-            {"https://" + cluster_.name() + "." + cluster_.space() + ".svc:2379"},
-            {"Mount " + listed->kept_in + " at " + mount.string() + ", without subPath.",
-             "Give the client's pod the label " + cluster_.name() + "-client: \"true\"."}};
+        const std::string mounting =
+            "Mount " + listed->kept_in + " at " + mount.string() + ", without subPath.";
+        const std::string address = "." + cluster_.space() + ".svc:2379";
+        // vCluster's own Service leads to its API server.
+        if (cluster_.is_in_vcluster())
+            return ClientAccess{
+                mount, {"https://" + cluster_.name() + "-headless" + address}, {mounting}};
+        return ClientAccess{mount,
+                            {"https://" + cluster_.name() + address},
+                            {mounting, "Give the client's pod the label " + cluster_.name() +
+                                           "-client: \"true\"."}};
     }
 
     Result<std::string> remove(const ClientRow& row) override {
@@ -74,8 +79,10 @@ class ClientSecrets final : public Clients {
             if (row.client.uses_gateway == client.uses_gateway && row.client.name != client.name)
                 names.push_back(row.client.name);
         std::ranges::sort(names);
-        return "helm upgrade " + cluster_.name() + " CHART --namespace " + cluster_.space() +
-               " --reuse-values --set-json '" + value_of(client) + "=" + json_line(names) + "'";
+        const auto [line, afterwards] = kube::command_for_values(
+            {cluster_.name(), cluster_.space()}, cluster_.is_in_vcluster());
+        return line + " --set-json '" + value_of(client) + "=" + json_line(names) + "'" +
+               afterwards;
     }
 
     const kubectl::Cluster& cluster_;

@@ -8,8 +8,10 @@
 #include "adapters/config/vcluster/config.hpp"
 #include "adapters/http/client.hpp"
 #include "adapters/kube/pod_paths.hpp"
+#include "adapters/kube/vcluster.hpp"
 #include "adapters/places/pod/adoption.hpp"
 #include "adapters/places/pod/certificates.hpp"
+#include "adapters/places/pod/vcluster.hpp"
 #include "adapters/status/claims.hpp"
 #include "tools/quorate/clients/clients.hpp"
 #include "tools/quorate/home.hpp"
@@ -99,7 +101,8 @@ Result<ClusterStatus> PodRemote::status() {
         if (auto other = one.get()) answers.push_back(std::move(*other));
     ClusterStatus merged = merge({.authority = lease_holder_in(answers)}, answers);
     merged.prompt = prompt();
-    merged.backup_step = agent::backup_step_in_pods;
+    merged.backup_step =
+        pod::vcluster_volume() ? kube::backup_step_in_vcluster : agent::backup_step_in_pods;
     add_claims(merged);
     return merged;
 }

@@ -63,6 +63,11 @@ Result<void> policy(const PolicyArguments& arguments) {
         std::cout << cluster.name() << " has " << policy << " already" << std::endl;
         return finish_policy(cluster);
     }
+    if (cluster.is_in_vcluster() && policy != "Parallel")
+        return failure_of(FailureCause::refusal,
+                          "is a virtual cluster, whose first pod would then wait for a quorum, and "
+                          "the others for that pod; keep Parallel",
+                          cluster.name());
     if (const std::string refusal = policy_refusal(cluster.statefulset()); !refusal.empty())
         return failure_of(FailureCause::refusal, cluster.name() + ": " + refusal);
     if (const std::string why = pods_refusal(states_of(cluster.pods())); !why.empty())

@@ -64,8 +64,14 @@ class Resize {
                   << ". etcd's quota is now at most " << render_size(quota.value)
                   << ", unless extraArgs sets --quota-backend-bytes.\nUpdate your values file: "
                      "controlPlane.statefulSet.persistence.volumeClaim.size: "
-                  << arguments_.storage
-                  << "\nhelm rollback fails for all earlier revisions. This makes one to go back "
+                  << arguments_.storage << std::endl;
+        if (cluster_.is_in_vcluster()) {
+            std::cout << "Make quorate.yaml again before the next upgrade, which fails with the "
+                         "former size: docs/kubernetes/vcluster.md#settings"
+                      << std::endl;
+            return {};
+        }
+        std::cout << "helm rollback fails for all earlier revisions. This makes one to go back "
                      "to, and restarts nothing:\n  helm upgrade "
                   << release_name(cluster_) << " CHART --namespace " << cluster_.space()
                   << " --reuse-values\nCHART is the chart that you installed" << std::endl;

@@ -1,4 +1,5 @@
 #include "tools/quorate/print/kubectl_words.hpp"
+#include "adapters/json/field.hpp"
 #include "adapters/json/text.hpp"
 
 #include <yaml-cpp/emitter.h>
@@ -80,6 +81,15 @@ std::string waiting_in(const Json& statuses) {
     return "";
 }
 
+const Json& named_in_lists(const Json& pod, const std::string& name,
+                           std::initializer_list<const char*> lists) {
+    static const Json none;
+    for (const char* list : lists)
+        for (const Json& item : field(pod, list))
+            if (text_field(item, "/name") == name) return item;
+    return none;
+}
+
 // Every string is quoted, so that no reader takes one for a number, a date or a truth value.
 void emit(YAML::Emitter& out, const Json& json) {
     if (json.is_structured() && json.empty()) out << YAML::Flow;
@@ -139,8 +149,21 @@ Failure failure_in(const std::string& err, const std::string& where) {
     return {FailureKind::refused, bare.empty() ? "failed without an error message" : bare, where};
 }
 
+const Json& container_in(const Json& pod, const std::string& name) {
+    return named_in_lists(pod, name, {"/spec/containers", "/spec/initContainers"});
+}
+
+const Json& container_status_in(const Json& pod, const std::string& name) {
+    return named_in_lists(pod, name,
+                          {"/status/containerStatuses", "/status/initContainerStatuses"});
+}
+
 std::string trouble_of(const Json& pod) {
     if (!pod.is_object()) return "the pod does not exist";
+    // A sidecar answers whatever the state of vCluster's container is, which exits without etcd.
+    if (field(named_in_lists(pod, "quorate", {"/status/initContainerStatuses"}), "/state/running")
+            .is_object())
+        return "";
     const std::string phase = text_at(pod, "/status/phase");
     const Json none = Json::array();
     for (const char* kind : {"/status/initContainerStatuses", "/status/containerStatuses"})

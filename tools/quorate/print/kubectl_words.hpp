@@ -28,6 +28,11 @@ std::optional<int> exit_in(const std::string& err);
 // Why the agent in the pod cannot be asked; empty: it can. Null: there is no such pod.
 std::string trouble_of(const nlohmann::json& pod);
 
+// A container of a pod or of a template, and its status. In vCluster's pods the agent's container
+// is a sidecar, which Kubernetes lists among the init containers. Null: there is none of that name.
+const nlohmann::json& container_in(const nlohmann::json& pod, const std::string& name);
+const nlohmann::json& container_status_in(const nlohmann::json& pod, const std::string& name);
+
 // As kubectl says it: 45s, 12m, 5h, 3d.
 std::string age_text(Span age);
 

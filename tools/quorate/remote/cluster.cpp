@@ -14,6 +14,7 @@
 #include "adapters/json/field.hpp"
 #include "adapters/json/text.hpp"
 #include "adapters/kube/store.hpp"
+#include "adapters/kube/vcluster.hpp"
 #include "adapters/questions/program_line.hpp"
 #include "adapters/questions/questions.hpp"
 #include "core/base/limits.hpp"
@@ -23,7 +24,7 @@
 namespace quorate::cli::kubectl {
 namespace {
 
-// Names from the chart (deploy/chart/templates/_helpers.tpl, statefulset.yaml).
+// Names from the chart (deploy/chart/templates/_helpers.tpl, _agent.tpl).
 constexpr const char* labels = "app.kubernetes.io/name=quorate,app.kubernetes.io/component=agent";
 constexpr const char* container = "quorate";
 
@@ -139,6 +140,12 @@ Result<Cluster> Cluster::find(const CommonArguments& arguments, Among among) {
         found = statefulset_to_recreate(cluster, bare(arguments.name));
         cluster.statefulset_is_missing_ = found.has_value();
     }
+    if (!found && all.empty())
+        for (const Json deployments =
+                 cluster.get({"deployments", "--selector", labels}).value_or(Json());
+             const Json& one : field(deployments, "/items"))
+            if (kube::is_of_vcluster(one))
+                return bad_input(kube::vcluster_is_a_deployment, text_field(one, "/metadata/name"));
     if (!found) {
         const auto space = std::ranges::find_if(
             arguments.passed, [](const auto& one) { return one.first == "--namespace"; });
@@ -232,6 +239,9 @@ Result<void> check_runs_quorate(const Pod& pod) {
         return no_answer(trouble, pod);
     if (text_field(pod.object, "/spec/containers/0/name") == "etcd")
         return no_answer("it has the former chart's etcd, and no agent yet", pod);
+    if (text_field(pod.object, "/spec/containers/0/name") == "syncer" &&
+        container_in(pod.object, container).is_null())
+        return no_answer("it has vCluster's container, and no agent yet", pod);
     return {};
 }
 
@@ -268,6 +278,14 @@ Result<Json> Cluster::get(Words words) const {
     if (!json.is_object())
         return failure_of(FailureCause::refusal, "did not print JSON", "kubectl get");
     return json;
+}
+
+bool Cluster::is_in_vcluster() const { return kube::is_of_vcluster(statefulset_); }
+
+Result<std::string> Cluster::config_file(const std::string& name) const {
+    if (is_in_vcluster()) return kube::config_files_in_vcluster(statefulset_)[name];
+    return text_field(QUORATE_TRY(get({"configmap", name_ + "-config"})),
+                      ("/data/" + name).c_str());
 }
 
 Result<std::optional<ClusterRecord>> Cluster::record() const {

@@ -69,7 +69,11 @@ class Cluster {
         return "kubectl quorate " + verb + " " + name_ + spoken_.flags;
     }
 
+    bool is_in_vcluster() const;  // its agents are sidecars in the pods of vCluster's chart
+
     Result<Json> get(Words words) const;
+    // The text of a file that the chart gives to the agents, such as backup.json. Empty: none.
+    Result<std::string> config_file(const std::string& name) const;
     Result<std::optional<ClusterRecord>> record() const;  // nullopt: there is none
     Result<std::string> kubectl(Words words, const std::string& input = {}) const;
     // Runs a program of the image in the agent's container. Its stdout goes to `out`, if that is

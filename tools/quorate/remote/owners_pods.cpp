@@ -88,7 +88,7 @@ Result<std::filesystem::path> copy_from_secret(const Cluster& cluster, const Jso
 }  // namespace
 
 const Json& container_named(const Json& statefulset, const std::string& name) {
-    return item_named(field(statefulset, "/spec/template/spec/containers"), name);
+    return container_in(field(statefulset, "/spec/template"), name);
 }
 
 bool runs_owners_etcd(const Cluster& cluster) {

@@ -82,6 +82,8 @@ class Remote {
 
     // Lines about causes that no journal has. May be empty.
     virtual std::string causes_outside() const { return {}; }
+    // Its values are then not those of a Helm release of its own.
+    virtual bool is_in_vcluster() const { return false; }
 
     // It must not outlive this object. Several threads may call, each for its own replica.
     virtual Result<std::unique_ptr<questions::Line>> line_to(Ordinal replica) const = 0;

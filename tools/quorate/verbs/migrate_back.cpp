@@ -6,10 +6,11 @@
 #include "adapters/base/scratch.hpp"
 #include "adapters/migration/etcd_source.hpp"
 #include "adapters/revisions/content.hpp"
+#include "adapters/revisions/import/kine.hpp"
 #include "adapters/revisions/import/kine_writer.hpp"
 #include "tools/quorate/accept_loss.hpp"
 #include "tools/quorate/home.hpp"
-#include "tools/quorate/places/server.hpp"
+#include "tools/quorate/places/local.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/agents.hpp"
 #include "tools/quorate/remote/member.hpp"
@@ -66,11 +67,11 @@ Result<void> agree_to_export(const BackArguments& arguments, const ServingMember
 Result<void> back(const BackArguments& arguments) {
     const machine::Layout layout = home_at(arguments.dir);
     QUORATE_TRY(must_run(layout));
-    if (present(arguments.to))
+    if (revisions::kine_database_is_present(arguments.to))
         return failure_of(FailureCause::refusal,
                           arguments.to + ": already exists; specify a new file");
-    const auto member = QUORATE_TRY(
-        with_cause(FailureCause::unreachable, ServerRemote(layout).member(MemberChoice::leader)));
+    const auto member = QUORATE_TRY(with_cause(
+        FailureCause::unreachable, local_remote(arguments.dir)->member(MemberChoice::leader)));
     const Scratch copy(scratch_path(layout.root(), "copy"));
     const auto source = migration::etcd_source(member.client, layout.root());
     QUORATE_TRY(source->copy(copy.path()));

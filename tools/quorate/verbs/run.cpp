@@ -4,6 +4,7 @@
 #include "adapters/agent/agent.hpp"
 #include "adapters/places/pod/first_process.hpp"
 #include "adapters/places/pod/pod_place.hpp"
+#include "adapters/places/pod/vcluster.hpp"
 #include "adapters/places/server/agent_keeper.hpp"
 #include "adapters/places/server/server_place.hpp"
 #include "tools/cli/commit.hpp"
@@ -35,9 +36,10 @@ Result<int> run(const RunArguments& arguments) {
     ::prctl(PR_SET_NAME, "quorate");  // it may have been started as /proc/self/exe
     if (arguments.config) {
         pod::prepare_for_signals();
-        if (const auto container = pod::container_to_run(*arguments.config, arguments.command))
+        const auto config = QUORATE_TRY(as_input(pod::enter_vcluster_pod(*arguments.config)));
+        if (const auto container = pod::container_to_run(config, arguments.command))
             return pod::run_first_process(*container, warn);
-        return run_at(pod::PodPlace::open(*arguments.config, arguments.command, warn));
+        return run_at(pod::PodPlace::open(config, arguments.command, warn));
     }
     const machine::Layout layout = home_at(arguments.dir);
     QUORATE_TRY(must_be_home(layout));

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <iostream>
 
+#include "adapters/kube/vcluster.hpp"
 #include "adapters/machine/desired.hpp"
 #include "adapters/process/etcd_binary.hpp"
 #include "adapters/status/claims.hpp"
@@ -242,10 +243,11 @@ struct HelmUpgradeArguments : TargetArguments {
 };
 
 // Helm has other names for the other flags of kubectl.
-std::string namespace_flag(const Remote& target) {
+// Empty: kubectl's own is meant.
+std::string namespace_given(const Remote& target) {
     const agent::ShellWords flags = target.prompt().flags;
     const auto flag = std::ranges::find(flags, "--namespace");
-    return flag == flags.end() ? "" : " --namespace " + *std::next(flag);
+    return flag == flags.end() ? "" : *std::next(flag);
 }
 
 // The pods' etcd is a value of the chart, which Helm would set back. So this only prepares a step.
@@ -291,10 +293,11 @@ Result<void> prepare_helm_upgrade(const HelmUpgradeArguments& arguments) {
         std::cout << "etcd has converted its data; to stay with " << now
                   << " after all, run: " << target->command("upgrade", " --etcd " + now) << "\n";
     }
+    const auto [line, afterwards] = kube::command_for_values(
+        {target->name(), namespace_given(*target)}, target->is_in_vcluster());
     std::cout
-        << "the cluster is ready for step 1; run: helm upgrade " << target->name() << " CHART"
-        << namespace_flag(*target)
-        << " --reuse-values --set-string quorate.etcd=" << minor_text(path.steps.front())
+        << "the cluster is ready for step 1; run: " << line
+        << " --set-string quorate.etcd=" << minor_text(path.steps.front()) << afterwards
         << "\nCHART is the chart that you installed; keep quorate.etcd in your values file, too"
         << (path.steps.size() > 1 ? "\nwhen all pods are ready, repeat this command" : "")
         << std::endl;

@@ -1,0 +1,33 @@
+#include "adapters/kube/vcluster.hpp"
+
+#include "adapters/json/field.hpp"
+
+namespace quorate::kube {
+
+bool is_of_vcluster(const Json& statefulset) {
+    return text_field(statefulset, "/spec/selector/matchLabels/app") == "vcluster";
+}
+
+std::map<std::string, std::string> config_files_in_vcluster(const Json& statefulset) {
+    constexpr std::string_view prefix = "quorate/file.";
+    std::map<std::string, std::string> files;
+    // The name in an annotation's key has no slash.
+    for (const auto& [key, text] :
+         field(statefulset, "/spec/template/metadata/annotations").items())
+        if (key.starts_with(prefix) && text.is_string())
+            files[key.substr(prefix.size())] = text.get<std::string>();
+    return files;
+}
+
+// Helm does not record where a chart came from, so it is named only as CHART.
+ValuesCommand command_for_values(const Names& names, bool is_in_vcluster) {
+    const std::string space = names.space.empty() ? "" : " --namespace " + names.space;
+    if (!is_in_vcluster)
+        return {"helm upgrade " + names.statefulset + " CHART" + space + " --reuse-values", ""};
+    return {"helm template CHART --values vcluster.yaml --values settings.yaml >quorate.yaml",
+            "; then run vcluster create " + names.statefulset + space +
+                " --upgrade --values vcluster.yaml --values quorate.yaml "
+                "(docs/kubernetes/vcluster.md#settings)"};
+}
+
+}  // namespace quorate::kube

@@ -1,0 +1,101 @@
+#include "adapters/places/pod/vcluster.hpp"
+
+#include <cstdlib>
+
+#include "adapters/base/files.hpp"
+#include "adapters/base/replica_name.hpp"
+#include "adapters/json/field.hpp"
+#include "adapters/kube/pki.hpp"
+#include "adapters/kube/pod_paths.hpp"
+#include "adapters/kube/vcluster.hpp"
+#include "adapters/places/pod/identity.hpp"
+
+namespace quorate::pod {
+namespace {
+
+constexpr Span vcluster_call_deadline = seconds(10);
+
+// Null: there is no such object.
+Result<kube::Json> read_object(const kube::Client& client, const kube::Resource& resource) {
+    auto answer = QUORATE_TRY(client.get(resource, kube::Read::quorum, vcluster_call_deadline));
+    if (answer.status == 404) return kube::Json();
+    if (!answer.ok()) return tl::unexpected(kube::failure_of(answer, resource));
+    return std::move(answer.body);
+}
+
+// The StatefulSet whose first claim this pod has. Empty: it has none.
+std::string owner_of_data(const kube::Json& pod) {
+    constexpr std::string_view prefix = "data-";
+    for (const kube::Json& volume : field(pod, "/spec/volumes")) {
+        if (text_field(volume, "/name") != "data") continue;
+        const auto claim =
+            parse_replica_name(text_field(volume, "/persistentVolumeClaim/claimName"));
+        if (claim && claim->ordinal == Ordinal{0} && claim->set.starts_with(prefix))
+            return claim->set.substr(prefix.size());
+    }
+    return "";
+}
+
+Result<std::filesystem::path> become_first_replica(const std::filesystem::path& config) {
+    const std::string own_name = variable("POD_NAME"), space = variable("POD_NAMESPACE");
+    const auto client = QUORATE_TRY(api_client());
+    const std::string name =
+        owner_of_data(QUORATE_TRY(read_object(*client, {"v1", "pods", space, own_name})));
+    if (name.empty())
+        return refused(
+            "is neither a pod of a virtual cluster nor that of vcluster restore; give the values "
+            "of Quorate only to vCluster's chart",
+            own_name);
+    const auto statefulset = QUORATE_TRY(read_object(*client, kube::statefulset_of({name, space})));
+    const auto first = QUORATE_TRY(read_object(*client, {"v1", "pods", space, name + "-0"}));
+    if (field(statefulset, "/spec/replicas") != 0 || !first.is_null())
+        return refused("has the volume of " + name + "-0, but " + name +
+                           " is not paused; run vcluster restore, which pauses it first",
+                       own_name);
+    // This pod lacks the annotations from which the files of the others are made.
+    const std::filesystem::path files = std::filesystem::path(kube::pod_run_dir) / "config";
+    QUORATE_TRY(make_directory(files));
+    for (const auto& [file, text] : kube::config_files_in_vcluster(statefulset))
+        QUORATE_TRY(replace_file(files / file, text));
+    ::setenv("VCLUSTER_NAME", name.c_str(), 1);
+    ::setenv("POD_NAME", (name + "-0").c_str(), 1);
+    ::unsetenv("POD_UID");
+    ::setenv("QUORATE_SERVICE", text_field(statefulset, "/spec/serviceName").c_str(), 1);
+    ::setenv(runs_while_paused_variable, "true", 1);
+    return files / config.filename();
+}
+
+}  // namespace
+
+std::optional<std::filesystem::path> vcluster_volume() {
+    const std::string path = variable("QUORATE_VCLUSTER_DATA");
+    return path.empty() ? std::nullopt : std::optional<std::filesystem::path>(path);
+}
+
+Result<std::filesystem::path> enter_vcluster_pod(const std::filesystem::path& config) {
+    if (!vcluster_volume()) return config;
+    if (variable("VCLUSTER_NAME").empty()) return become_first_replica(config);
+    const auto replica = parse_replica_name(variable("POD_NAME"));
+    if (replica && replica->set == variable("VCLUSTER_NAME")) return config;
+    return refused(kube::vcluster_is_a_deployment, variable("VCLUSTER_NAME"));
+}
+
+Result<void> check_vcluster_is_new(const kube::Client& client, const kube::Names& names) {
+    // vCluster makes this Secret at its first start, and its container starts only after an agent
+    // has made the CA. Both times are from the API server's clock.
+    const kube::Resource certificates{"v1", "secrets", names.space, names.statefulset + "-certs"};
+    const auto made = [&](const kube::Resource& secret) -> Result<std::string> {
+        return text_field(QUORATE_TRY(read_object(client, secret)), "/metadata/creationTimestamp");
+    };
+    const std::string first_start = QUORATE_TRY(made(certificates));
+    if (first_start.empty() || first_start >= QUORATE_TRY(made(kube::ca_secret_of(names))))
+        return {};
+    return refused("has run on another store since " + first_start +
+                       ", and this etcd would start empty; go back with helm rollback " +
+                       names.statefulset + " --namespace " + names.space +
+                       ", and see docs/kubernetes/vcluster.md#move-in. To start without that data, "
+                       "set quorate.deployedEtcd.abandoned: true",
+                   "the virtual cluster " + names.statefulset);
+}
+
+}  // namespace quorate::pod

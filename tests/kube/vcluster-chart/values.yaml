@@ -1,0 +1,5 @@
+# Everything else comes from the output of deploy/vcluster.
+controlPlane:
+  statefulSet:
+    persistence:
+      addVolumeMounts: []
