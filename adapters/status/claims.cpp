@@ -33,12 +33,25 @@ bool has_volume_that_goes(const CheckResult& result) {
 
 // Only the first gets a command: two pods that end together may take the quorum and its data.
 void order_pods_that_go(std::vector<CheckResult>& results, const ClusterStatus& status) {
+    if (std::ranges::none_of(results, has_volume_that_goes)) return;
+    const bool can_replace = std::ranges::none_of(results, [](const CheckResult& result) {
+        return result.check != Check::other && row_of(result.check).claim == HealthClaim::heals &&
+               (result.truth == Truth::fails || result.truth == Truth::unknown);
+    });
     std::optional<Ordinal> first;
     for (CheckResult& result : results) {
+        // Its usual step restarts the pods.
+        if (result.check == Check::record && result.truth == Truth::fails)
+            result.next_step = {
+                "keep the pods running, because volumes would go with them. Once its "
+                "ServiceAccount exists, restart the kubelet on its node, or wait up to an hour for "
+                "a new token"};
         if (!has_volume_that_goes(result)) continue;
         if (tolerance_of(status).members.value_or(0) == 0)
             result.next_step = {
                 "keep this pod running, and see that there is a backup: no member may fail now"};
+        else if (!can_replace)
+            result.next_step = {"keep this pod running: a new member might not join now"};
         else if (first)
             result.next_step = {"keep this pod running until " + named({*first}) +
                                 " has a new volume"};
@@ -248,7 +261,11 @@ void add_claims(ClusterStatus& status, const std::vector<CheckResult>& outside) 
         // An agent speaks only for itself.
         for (CheckResult result : evidence.results) {
             result.replica = replica;
-            facts.results.push_back(std::move(result));
+            // A person's rights may show what the agent's do not.
+            const auto is_same = [&](const CheckResult& one) {
+                return one.check == result.check && one.replica == replica;
+            };
+            if (std::ranges::none_of(outside, is_same)) facts.results.push_back(std::move(result));
         }
     }
     order_pods_that_go(facts.results, status);

@@ -10,8 +10,13 @@ namespace quorate::agent {
 
 // Sets `status.claims` and `status.restorable_age`, and adds the causes of claims that fail to
 // `status.problems`. Call it once, when the status has its prompt and its nodes.
-// `outside`: the results of CheckScope::outside, if the caller can gather them.
+// `outside`: the results of CheckScope::outside, if the caller can gather them. One that names a
+// replica takes the place of that agent's result.
 void add_claims(ClusterStatus& status, const std::vector<CheckResult>& outside = {});
+
+// The cause of Check::volume_claim.
+inline constexpr const char* volume_claim_is_being_deleted =
+    "its PersistentVolumeClaim is being deleted, so its data goes when it ends";
 
 // Minor releases, such as "3.6".
 struct OlderFormat {

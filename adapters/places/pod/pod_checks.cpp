@@ -2,6 +2,7 @@
 
 #include "adapters/config/vcluster/config.hpp"
 #include "adapters/json/field.hpp"
+#include "adapters/status/claims.hpp"
 #include "adapters/status/prompt.hpp"
 
 namespace quorate::pod {
@@ -48,21 +49,28 @@ CheckOutcome PodChecks::volume_claim() {
     const kube::Resource claim{"v1", "persistentvolumeclaims", pod_.names.space, placed->claim};
     const auto answer = client_->get(claim, kube::Read::quorum, check_call_deadline);
     if (!answer) return check_is_unknown(answer.error());
-    // A token is bound to the uid of its account, and the kubelet renews it only once an hour.
-    if (answer->status == 401)
-        return check_fails("the API server rejects its token",
-                           {"once its ServiceAccount exists, give the pods new tokens",
-                            agent::program_action({"kubectl", "rollout", "restart",
-                                                   "statefulset/" + pod_.names.statefulset,
-                                                   "--namespace", pod_.names.space})});
     if (!answer->ok() && answer->status != 404)
         return check_is_unknown(kube::failure_of(*answer, claim));
     if (answer->ok() && field(answer->body, "/metadata/deletionTimestamp").is_null())
         return check_passes();
     // Which pod may go first is known only from the reports of all agents.
     return check_fails(
-        "its PersistentVolumeClaim is being deleted, so its data goes when it ends",
+        agent::volume_claim_is_being_deleted,
         {"keep the pod running, and see when it may go", agent::verb_action({"status"})});
+}
+
+CheckOutcome PodChecks::record(RecordStore& store) {
+    const auto record = store.record();
+    if (record) return *record ? check_passes() : check_is_unknown("the cluster record is missing");
+    const auto answer =
+        client_->get(kube::record_of(pod_.names), kube::Read::quorum, check_call_deadline);
+    if (!answer || answer->status != 401) return check_is_unknown(record.error());
+    // A token is bound to the uid of its account, and the kubelet renews it only once an hour.
+    return check_fails("the API server rejects its token",
+                       {"once its ServiceAccount exists, give the pods new tokens",
+                        agent::program_action({"kubectl", "rollout", "restart",
+                                               "statefulset/" + pod_.names.statefulset,
+                                               "--namespace", pod_.names.space})});
 }
 
 std::string PodChecks::node() const {

@@ -9,6 +9,7 @@
 
 #include "adapters/places/pod/identity.hpp"
 #include "adapters/ports/checks.hpp"
+#include "adapters/ports/record_store.hpp"
 
 namespace quorate::pod {
 
@@ -21,6 +22,8 @@ class PodChecks {
     CheckOutcome settings(const std::filesystem::path& config_file);
     // Kubernetes keeps a claim that is being deleted only for as long as its pod exists.
     CheckOutcome volume_claim();
+    // Fails only if the pod's token is rejected, which does not pass by itself for up to an hour.
+    CheckOutcome record(RecordStore& store);
 
     std::string node() const;  // empty: no check has read the pod yet
 

@@ -184,11 +184,7 @@ agent::AgentResult PodPlace::finish(agent::AgentResult ended) {
 }
 
 std::vector<PlaceCheck> PodPlace::checks() const {
-    const auto read_record = [store = store_] {
-        const auto record = store->record();
-        if (!record) return check_is_unknown(record.error());
-        return *record ? check_passes() : check_is_unknown("the cluster record is missing");
-    };
+    const auto read_record = [checks = checks_, store = store_] { return checks->record(*store); };
     return {{Check::settings, std::bind_front(&PodChecks::settings, checks_, spec_.config_file)},
             {Check::volume_claim, std::bind_front(&PodChecks::volume_claim, checks_)},
             {Check::record, read_record}};

@@ -220,6 +220,10 @@ func (n *Namespace) parseStatus(output string, s *Status) error {
 		return err
 	}
 	for i, problem := range s.Problems {
+		if strings.Contains(problem.NextStep, "restart the kubelet") { // a node of the lab starts it again
+			s.Problems[i].Command = []string{`for node in node1 node2 node3; do "` + n.options.checkout +
+				`/tools/e2e-kube" node-run $node sh -c 'kill $(pgrep --ns 1 --nslist pid --exact kubelet)'; done`}
+		}
 		if printed := beginningFromStore.FindString(problem.text()); printed != "" {
 			s.Problems[i].Command = []string{strings.Replace(printed, "CHART", n.chart(), 1)}
 			if n.inVCluster { // the lab has no program vcluster

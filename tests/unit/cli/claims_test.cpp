@@ -224,6 +224,15 @@ TEST_F(ClaimsInPods, EndOnlyOneOfThePodsWhoseVolumesGo) {
     EXPECT_EQ(std::ranges::count_if(status().problems, has_command), 1);
 }
 
+TEST_F(ClaimsInPods, EndNoPodWithItsVolumeWhileNoMemberCouldBeAdded) {
+    place({"a", "b", "c"});
+    refute(0, Check::volume_claim);
+    refute(1, Check::record);
+    for (const Finding& problem : status().problems)
+        EXPECT_FALSE(problem.next_step.action) << problem.what;
+    EXPECT_THAT(text(), HasSubstr("restart the kubelet"));
+}
+
 TEST_F(ClaimsInPods, DoNotEndTheOnlyPodWithItsVolume) {
     place({"a"});
     refute(0, Check::volume_claim);

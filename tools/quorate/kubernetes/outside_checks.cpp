@@ -6,6 +6,7 @@
 #include "adapters/json/field.hpp"
 #include "adapters/json/text.hpp"
 #include "adapters/kube/vcluster.hpp"
+#include "adapters/status/claims.hpp"
 #include "core/rules/placement.hpp"
 #include "tools/quorate/kubernetes/causes.hpp"
 
@@ -209,11 +210,31 @@ CheckOutcome check_zones(const std::vector<Pod>& pods, const Json& nodes) {
                         "PersistentVolumeClaim with it"});
 }
 
+std::vector<CheckResult> claims_being_deleted(const std::vector<Pod>& pods, const Json& claims) {
+    std::vector<CheckResult> results;
+    for (const Pod& pod : pods) {
+        const Json* claim = find_object(claims, {"PersistentVolumeClaim", "data-" + pod.name});
+        if (claim == nullptr || pod.object.is_null()) continue;
+        if (const auto since = seconds_in(text_field(*claim, "/metadata/deletionTimestamp")))
+            results.push_back({.check = Check::volume_claim,
+                               .truth = Truth::fails,
+                               .replica = pod.ordinal,
+                               .since = Instant{} + seconds(*since),
+                               .what = agent::volume_claim_is_being_deleted});
+    }
+    return results;
+}
+
 std::vector<CheckResult> run_outside_checks(const Cluster& cluster) {
     auto admission = std::async(std::launch::async, check_admission, std::cref(cluster));
     auto reading_nodes = std::async(std::launch::async, read_nodes, std::cref(cluster));
+    // Without the right to read claims, the results of the agents count.
+    auto claims = std::async(std::launch::async, [&cluster] {
+        return cluster.get({"persistentvolumeclaims"}).value_or(Json());
+    });
     const Result<Json> objects = read_named_objects(cluster), nodes = reading_nodes.get();
-    std::vector<CheckResult> results;
+    std::vector<CheckResult> results =
+        claims_being_deleted(cluster.pods(), field(claims.get(), "/items"));
     const auto add = [&](Check check, CheckOutcome outcome) {
         results.push_back({.check = check,
                            .truth = outcome.truth,
