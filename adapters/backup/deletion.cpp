@@ -58,6 +58,7 @@ struct DeletionSearch {
 
     std::vector<KeyHistory> histories = {};  // the oldest first
     std::vector<DeletionRun> runs = {};      // the newest first
+    KubeRoots roots = {};                    // of all that was read
 
     Result<void> run(const KeySelection& wanted) {
         histories.clear();
@@ -70,15 +71,16 @@ struct DeletionSearch {
         return {};
     }
 
-    Result<KeyHistory> read(const Point& stretch, const KeySelection& wanted) const {
+    Result<KeyHistory> read(const Point& stretch, const KeySelection& wanted) {
         const Manifest& snapshot = stretch.snapshot;
         KeyHistory history{{}, {}, snapshot.taken_at, stretch.revision};
         const Scratch db(scratch_path(workplace, "deletion"));
         QUORATE_TRY(fetch_snapshot(store, snapshot, db.path(), private_key));
         std::map<std::string, KeyVersion> newest;
         QUORATE_TRY(disk::walk_db(db.path(), [&](const disk::DbRecord& record) {
-            if (record.bucket != "key" || !selects(wanted, revisions::user_key(record.value)))
-                return;
+            if (record.bucket != "key") return;
+            roots.note(revisions::user_key(record.value));
+            if (!selects(wanted, revisions::user_key(record.value))) return;
             newest[std::string(revisions::user_key(record.value))] =
                 key_version(revisions::RecordKey(record.key), record.value, snapshot.taken_at);
         }));
@@ -87,6 +89,7 @@ struct DeletionSearch {
         Revision reached = snapshot.content.revision;
         for (const Piece& piece : stretch.pieces) {
             const auto see = [&](const etcd::Change& change) {
+                roots.note(change.key);
                 if (change.revision > reached && change.revision <= stretch.revision &&
                     selects(wanted, change.key))
                     history.changes.push_back(
@@ -156,13 +159,16 @@ std::string note_on_deletion(const std::string& key, const std::vector<DeletionR
 }
 
 std::string name_of_keys(const KeySelection& keys) {
-    return (keys.kind == KeySelection::Kind::kube_namespace ? "namespace " : "") + keys.name;
+    if (keys.kind != KeySelection::Kind::kube_namespace) return keys.name;
+    return "namespace " + keys.name +
+           (keys.kube_root == default_kube_root ? "" : " in " + keys.kube_root);
 }
 
 Result<std::optional<Point>> point_before_last_run(const KeySelection& wanted,
                                                    const DeletionSearch& search) {
     const DeletionRun& run = search.runs.front();
-    if (run.opaque_keys > 0 && !run.is_in_gap && wanted.name.starts_with("/registry/namespaces/"))
+    const bool is_namespace = search.roots.split(wanted.name).path.starts_with("namespaces/");
+    if (run.opaque_keys > 0 && !run.is_in_gap && is_namespace)
         return tl::unexpected(opaque_namespace(wanted.name, search));
     Point point = search.point(run.before);
     // The earlier deletions of one key are other events, and not worth a note.
@@ -178,7 +184,8 @@ std::vector<KeySelection> deleted_keys(const Moment& moment) {
     using Kind = KeySelection::Kind;
     const std::string& name = moment.deleted_key;
     if (moment.deleted_kind == Kind::kube_namespace)
-        return {{Kind::key, key_of_kube_namespace(name)}, {Kind::kube_namespace, name}};
+        return {{Kind::key, key_of_kube_namespace(moment.kube_root, name)},
+                {Kind::kube_namespace, name, moment.kube_root}};
     if (moment.deleted_kind) return {{*moment.deleted_kind, name}};
     if (name.ends_with('/')) return {{Kind::prefix, name}};
     return {{Kind::key, name}, {Kind::prefix, name}};

@@ -59,6 +59,7 @@ struct Moment {
     std::string deleted_key = {};  // or prefix: before its last deletion began (deletion.hpp)
     // What `deleted_key` names; nullopt: a key or a prefix, as the backup shows.
     std::optional<KeySelection::Kind> deleted_kind = {};
+    std::string kube_root = std::string(default_kube_root);  // that a deleted namespace is in
     bool operator==(const Moment&) const = default;
 };
 

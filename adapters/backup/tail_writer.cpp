@@ -9,6 +9,7 @@
 #include "adapters/backup/manifest.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/clock/clock.hpp"
+#include "adapters/revisions/kube_roots.hpp"
 
 namespace quorate::backup {
 namespace {
@@ -19,11 +20,8 @@ constexpr Span member_deadline = seconds(5);
 // back with more than it had; etcd raises this to its own minimum.
 constexpr Span shortest_lease = seconds(1);
 constexpr Span proof_deadline = minutes(5);
-
-bool is_renewed_all_the_time(std::string_view key) {
-    return key.starts_with("/registry/leases/") || key.starts_with("/registry/masterleases/") ||
-           key.starts_with("/registry/events/");
-}
+constexpr Span root_lookup_time = seconds(1);
+constexpr std::string_view renewed_resources[] = {"/leases/", "/masterleases/", "/events/"};
 
 }  // namespace
 
@@ -90,7 +88,7 @@ bool TailWriter::take(etcd::Client& member, std::vector<etcd::Change> changes, I
         last_.add(*change);
         log_.add(revisions::key_of(*change), change->record);
         if (change->lease != 0 && !leases_.contains(change->lease)) leases.insert(change->lease);
-        is_urgent_ |= !is_renewed_all_the_time(change->key);
+        is_urgent_ = is_urgent_ || !is_renewed_all_the_time(member, change->key);
         pending_size_ += change->record.size();
         pending_.push_back(std::move(*change));
     }
@@ -206,6 +204,18 @@ Result<bool> TailWriter::prove(etcd::Client& member) {
                        snapshot_.name);
     log_.forget(reached_, reported->compact_revision);
     return true;
+}
+
+// A lookup that finds no root makes the piece urgent, so there is at most one of those for a piece.
+bool TailWriter::is_renewed_all_the_time(etcd::Client& member, std::string_view key) {
+    const auto is_its_resource = [&](std::string_view resource) {
+        return roots_.split(key).path.starts_with(resource.substr(1));
+    };
+    const auto is_in_key = [&](std::string_view part) { return key.find(part) != key.npos; };
+    if (std::ranges::any_of(renewed_resources, is_its_resource)) return true;
+    if (std::ranges::none_of(renewed_resources, is_in_key)) return false;
+    roots_ = revisions::look_up_kube_roots(member, {key}, root_lookup_time, std::move(roots_));
+    return std::ranges::any_of(renewed_resources, is_its_resource);
 }
 
 // Once for each piece, because a client may grant the same id again with another time.

@@ -19,6 +19,7 @@
 #include "adapters/object_store/object_store.hpp"
 #include "adapters/revisions/last_revision.hpp"
 #include "adapters/revisions/log_hash.hpp"
+#include "core/rules/backup/kube_keys.hpp"
 
 namespace quorate::backup {
 
@@ -100,6 +101,7 @@ class TailWriter {
         Revision last;  // the changes after it were taken here
     };
 
+    bool is_renewed_all_the_time(etcd::Client& member, std::string_view key);
     void ask_for_leases(etcd::Client& member, const std::set<std::int64_t>& ids);
     Result<void> note_users(store::ObjectStore& to) const;
 
@@ -124,6 +126,7 @@ class TailWriter {
     Instant written_until_;
     Instant written_at_;  // since boot
     bool is_urgent_ = false;
+    KubeRoots roots_;  // those that were looked up
 };
 
 }  // namespace quorate::backup

@@ -57,8 +57,9 @@ bool has_history_before(Revision at, Link& link, gpr_timespec until) {
                                 count_locally(link, std::string(1, '\0'), {at.value - 1}, until));
 }
 
-// kube-apiserver writes the first with each compaction, whatever its prefix is, but not before it
-// has run for five minutes [k8s.io/apiserver pkg/storage/etcd3/compact.go].
+// kube-apiserver writes the second with each compaction, whatever its prefix is, but not before it
+// has run for five minutes [k8s.io/apiserver pkg/storage/etcd3/compact.go]. Other prefixes do not
+// count here: API servers that share an etcd often leave the compaction to it, as Kamaji's do.
 constexpr const char* keys_of_kube_apiserver[] = {"/registry/namespaces/kube-system",
                                                   "compact_rev_key"};
 

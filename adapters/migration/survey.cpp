@@ -7,6 +7,7 @@
 #include "adapters/disk/bbolt.hpp"
 #include "adapters/migration/source.hpp"
 #include "adapters/revisions/record.hpp"
+#include "core/rules/backup/kube_keys.hpp"
 
 namespace quorate::migration {
 namespace {
@@ -15,7 +16,7 @@ constexpr std::size_t request_max = 1536 << 10;  // in bytes, unless --max-reque
 
 // Each API server renews a key here every ten seconds [kubernetes
 // pkg/controlplane/reconcilers/lease.go UpdateLease].
-constexpr std::string_view api_server_prefix = "/registry/masterleases/";
+constexpr std::string_view api_servers_path = "masterleases/";
 
 std::string folded(std::string name) {
     name.erase(name.find_last_not_of(' ') + 1);
@@ -53,9 +54,11 @@ Result<Survey> survey(const std::filesystem::path& copy) {
 
 Result<Names> survey_names(const std::filesystem::path& copy) {
     std::map<std::string, std::set<std::string>> live;  // by their folded name
+    KubeRoots roots;
     const auto walked = disk::walk_db(copy, [&](const disk::DbRecord& record) {
         if (record.bucket != "key") return;
         const std::string key(revisions::user_key(record.value));
+        roots.note(key);
         if (revisions::RecordKey(record.key).deletes)
             live[folded(key)].erase(key);
         else
@@ -66,8 +69,9 @@ Result<Names> survey_names(const std::filesystem::path& copy) {
     for (const auto& [name, keys] : live) {
         names.has_reserved |= keys.contains(unused_revision_key);
         if (keys.size() > 1) names.alike.emplace_back(keys.begin(), keys.end());
-        if (!keys.empty() && name.starts_with(api_server_prefix))
-            names.api_servers.push_back(name.substr(api_server_prefix.size()));
+        if (keys.empty()) continue;
+        if (const KubeKey key = roots.split(*keys.begin()); key.path.starts_with(api_servers_path))
+            names.api_servers.emplace_back(key.path.substr(api_servers_path.size()));
     }
     return names;
 }

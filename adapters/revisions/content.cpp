@@ -63,14 +63,14 @@ void list_key(KeyChanges& keys, std::string_view key, KeyChange::What what) {
     if (keys.first.size() > KeyChanges::listed_max) keys.first.erase(std::prev(keys.first.end()));
 }
 
-void count_change(Comparison& comparison, std::string_view key, KeyChange::What what) {
-    const bool is_object = key.starts_with(kube_objects_prefix);
-    Changes& of =
-        comparison.by_kind[is_object ? kube_resource_of(key) : prefix_of(key, comparison.by_kind)];
+void count_change(Comparison& comparison, const KubeRoots& roots, std::string_view key,
+                  KeyChange::What what) {
+    const auto kind = kube_row_of(key, roots);
+    Changes& of = comparison.by_kind[kind ? *kind : prefix_of(key, comparison.by_kind)];
     ++(what == KeyChange::What::lost   ? of.lost
        : what == KeyChange::What::back ? of.back
                                        : of.older);
-    if (!is_object) list_key(comparison.other_keys, key, what);
+    if (!kind) list_key(comparison.other_keys, key, what);
 }
 
 // The lease of a record and the checksum of its value: either may name the holder of a lock.
@@ -110,10 +110,13 @@ Result<void> each_record(const std::filesystem::path& db, const Visit& visit) {
     return {};
 }
 
-Result<std::vector<NewestRecords::Record>> live_records(const std::filesystem::path& db) {
+// Also notes the roots that it passes.
+Result<std::vector<NewestRecords::Record>> live_records(const std::filesystem::path& db,
+                                                        KubeRoots& roots) {
     NewestRecords newest;
     QUORATE_TRY(each_record(db, [&](const RecordKey& key, std::string_view value) {
         newest.add(key, value, wire::crc32c(value));
+        roots.note(user_key(value));
     }));
     return std::move(newest).live();
 }
@@ -159,8 +162,9 @@ Result<LogHash> read_log_hash(const std::filesystem::path& db) {
 Result<Comparison> compare_content(const std::filesystem::path& snapshot,
                                    const std::filesystem::path& today, AuthStep step) {
     using enum KeyChange::What;
-    const auto then = QUORATE_TRY(live_records(snapshot));
-    const auto now = QUORATE_TRY(live_records(today));
+    KubeRoots roots;
+    const auto then = QUORATE_TRY(live_records(snapshot, roots));
+    const auto now = QUORATE_TRY(live_records(today, roots));
     const auto users_then = QUORATE_TRY(read_users(snapshot));
     const auto users_now = QUORATE_TRY(read_users(today));
     const Users restored = after_step(users_then, step);
@@ -183,8 +187,8 @@ Result<Comparison> compare_content(const std::filesystem::path& snapshot,
             comparison.k3s_tokens.emplace(name.substr(bootstrap.size()));
         const NewestRecords::Record* successor = find(now, hash);
         if (successor != nullptr && successor->content == record->content) return;
-        count_change(comparison, user_key(value), successor == nullptr ? back : older);
-        if (lease_of(value) == 0 || user_key(value).starts_with(kube_objects_prefix)) return;
+        count_change(comparison, roots, user_key(value), successor == nullptr ? back : older);
+        if (lease_of(value) == 0 || !roots.split(user_key(value)).root.empty()) return;
         if (successor == nullptr)
             list_key(comparison.locks, user_key(value), back);
         else
@@ -194,7 +198,7 @@ Result<Comparison> compare_content(const std::filesystem::path& snapshot,
     read = each_record(today, [&](const RecordKey& key, std::string_view value) {
         const std::uint64_t hash = disk::fnv1a64(user_key(value));
         if (!is_live(find(now, hash), key)) return;
-        if (find(then, hash) == nullptr) count_change(comparison, user_key(value), lost);
+        if (find(then, hash) == nullptr) count_change(comparison, roots, user_key(value), lost);
         if (const auto held = holders.find(hash);
             held != holders.end() && held->second != holder_of(value))
             list_key(comparison.locks, user_key(value), older);

@@ -60,10 +60,10 @@ struct KeyChanges {
 };
 
 struct Comparison {
-    // "pods", "widgets.example.com", and outside of /registry a prefix such as "/service/"; only
-    // those with any.
+    // By kube_row_of(), and outside of Kubernetes by a prefix such as "/service/"; only those with
+    // any.
     std::map<std::string, Changes> by_kind;
-    KeyChanges other_keys;  // those outside of /registry
+    KeyChanges other_keys;  // those outside of Kubernetes
     // Of these, the ones with a lease that return, or get back another value or lease.
     KeyChanges locks;
     std::vector<UserChange> users;

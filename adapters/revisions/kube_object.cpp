@@ -107,8 +107,11 @@ std::optional<KubeObject> from_json_text(std::string_view text) {
 
 }  // namespace
 
-std::string kube_resource_of(std::string_view key) {
-    key.remove_prefix(kube_objects_prefix.size());
+std::optional<std::string> kube_row_of(std::string_view key, const KubeRoots& roots) {
+    const KubeKey place = roots.split(key);
+    if (place.root.empty()) return std::nullopt;
+    if (roots.found().size() > 1) return std::string(place.root);
+    key = place.path;
     const std::string_view first = key.substr(0, key.find('/'));
     if (first.find('.') == std::string_view::npos) return std::string(first);
     key.remove_prefix(std::min(first.size() + 1, key.size()));

@@ -10,11 +10,10 @@
 
 namespace quorate::revisions {
 
-inline constexpr std::string_view kube_objects_prefix = "/registry/";
-
-// "pods" for /registry/pods/default/a, "widgets.example.com" for /registry/example.com/widgets/a.
-// The key must begin with kube_objects_prefix.
-std::string kube_resource_of(std::string_view key);
+// The name under which a table counts this key. With one control plane it is the resource: "pods"
+// for /registry/pods/default/a, "widgets.example.com" for /registry/example.com/widgets/a. With
+// several it is the root. nullopt: the key is not of Kubernetes.
+std::optional<std::string> kube_row_of(std::string_view key, const KubeRoots& roots);
 
 // nullopt: the value is no Kubernetes object, is malformed, or is opaque.
 std::optional<KubeObject> read_kube_object(std::string_view value);

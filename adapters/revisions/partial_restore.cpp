@@ -95,13 +95,14 @@ Result<void> read_named(etcd::Client& member, const std::set<std::string>& names
     return {};
 }
 
-Result<void> read_services(etcd::Client& member, KeyContents& keys) {
-    const std::string prefix = "/registry/services/specs/";
+// `prefix`: ends with a slash.
+Result<void> read_prefix(etcd::Client& member, const std::string& prefix, KeyContents& keys) {
+    const std::string first_after = prefix.substr(0, prefix.size() - 1) + char{'/' + 1};
     for (std::string next = prefix;;) {
-        const auto page = QUORATE_TRY(read_page(member, next, prefix + '\xFF'));
-        if (page.empty()) return {};
+        const auto page = QUORATE_TRY(read_page(member, next, first_after));
         for (const etcd::StoredKey& one : page)
-            add_current(keys, one);
+            if (one.key != first_after) add_current(keys, one);
+        if (page.empty() || page.back().key == first_after) return {};
         next = page.back().key + '\0';
     }
 }
@@ -158,45 +159,54 @@ struct KeyRestorer {
 
 }  // namespace
 
-Result<SavedKeys> read_saved_keys(const std::filesystem::path& db, const KeySelection& selection) {
+Result<SavedKeys> read_saved_keys(const std::filesystem::path& db, const KeySelection& selection,
+                                  KubeRoots roots) {
     auto selected = QUORATE_TRY(read_live_keys(
         db, [&](std::string_view key, std::string_view) { return selects(selection, key); }));
-    std::set<std::string, std::less<>> namespaces, owners;
+    std::set<std::string, std::less<>> namespaces;
+    std::set<std::pair<std::string_view, std::string>> owners;  // root and UID
     for (const auto& [key, content] : selected) {
-        if (const std::string_view name = kube_namespace_of(key); !name.empty())
-            namespaces.insert(key_of_kube_namespace(name));
-        owners.insert(content.object.owners.begin(), content.object.owners.end());
+        const KubeKey place = roots.split(key);
+        if (const std::string_view name = kube_namespace_of(place); !name.empty())
+            namespaces.insert(key_of_kube_namespace(place.root, name));
+        for (const std::string& uid : content.object.owners)
+            owners.emplace(place.root, uid);
     }
     for (const auto& [key, content] : selected) {
         namespaces.erase(key);
-        owners.erase(content.object.uid);
+        owners.erase({roots.split(key).root, content.object.uid});
     }
-    if (namespaces.empty() && owners.empty()) return SavedKeys{std::move(selected)};
-    auto related =
-        QUORATE_TRY(read_live_keys(db, [&](std::string_view key, std::string_view value) {
+    KeyContents related;
+    if (!namespaces.empty() || !owners.empty())
+        related = QUORATE_TRY(read_live_keys(db, [&](std::string_view key, std::string_view value) {
             return namespaces.contains(key) ||
-                   (!owners.empty() && owners.contains(object_or_none(value).uid));
+                   (!owners.empty() &&
+                    owners.contains({roots.split(key).root, object_or_none(value).uid}));
         }));
-    return SavedKeys{std::move(selected), std::move(related)};
+    return SavedKeys{std::move(selected), std::move(related), std::move(roots)};
 }
 
 Result<CurrentKeys> read_current_keys(etcd::Client& member, const SavedKeys& saved) {
     std::set<std::string> names;
     std::set<std::int64_t> leases;
-    bool has_service = false;
+    std::set<std::string_view> roots_with_services;
     for (const auto& [key, content] : saved.related)
         names.insert(key);
     for (const auto& [key, content] : saved.selected) {
         names.insert(key);
-        if (const std::string_view name = kube_namespace_of(key); !name.empty())
-            names.insert(key_of_kube_namespace(name));
-        if (!content.object.volume.empty()) names.insert(key_of_kube_volume(content.object.volume));
         if (content.lease != 0) leases.insert(content.lease);
-        has_service = has_service || !content.object.addresses.empty();
+        const KubeKey place = saved.roots.split(key);
+        if (place.root.empty()) continue;
+        if (const std::string_view name = kube_namespace_of(place); !name.empty())
+            names.insert(key_of_kube_namespace(place.root, name));
+        if (!content.object.volume.empty())
+            names.insert(key_of_kube_volume(place.root, content.object.volume));
+        if (!content.object.addresses.empty()) roots_with_services.insert(place.root);
     }
     CurrentKeys current;
     QUORATE_TRY(read_named(member, names, current.keys));
-    if (has_service) QUORATE_TRY(read_services(member, current.keys));
+    for (const std::string_view root : roots_with_services)
+        QUORATE_TRY(read_prefix(member, std::string(root) + "services/specs/", current.keys));
     for (const std::int64_t lease : leases) {
         const auto answer = member.lease_granted(lease, key_call_deadline);
         if (!std::holds_alternative<Span>(answer)) return call_failure(answer);

@@ -15,8 +15,10 @@ namespace quorate::revisions {
 // The selected keys and values are held in memory, and so are their current values.
 inline constexpr std::size_t selected_bytes_max = std::size_t{512} << 20;
 
-// `db`: a plain snapshot. Refused: it is damaged, or the selection exceeds `selected_bytes_max`.
-Result<SavedKeys> read_saved_keys(const std::filesystem::path& db, const KeySelection& selection);
+// `db`: a plain snapshot, with these roots. Refused: it is damaged, or the selection exceeds
+// `selected_bytes_max`.
+Result<SavedKeys> read_saved_keys(const std::filesystem::path& db, const KeySelection& selection,
+                                  KubeRoots roots);
 
 // Unavailable: the member does not answer. Refused: it does not let this client read the keys.
 Result<CurrentKeys> read_current_keys(etcd::Client& member, const SavedKeys& saved);

@@ -10,6 +10,7 @@
 #include "adapters/disk/bbolt.hpp"
 #include "adapters/disk/checksum.hpp"
 #include "adapters/revisions/kube_object.hpp"
+#include "adapters/revisions/kube_roots.hpp"
 #include "adapters/revisions/record.hpp"
 
 namespace quorate::revisions {
@@ -70,8 +71,8 @@ void add_up_and_sort(Usage& usage) {
 
 }  // namespace
 
-std::string row_name_of(std::string_view key, const std::string& prefix) {
-    if (prefix.empty() && key.starts_with(kube_objects_prefix)) return kube_resource_of(key);
+std::string row_name_of(std::string_view key, const std::string& prefix, const KubeRoots& roots) {
+    if (const auto row = prefix.empty() ? kube_row_of(key, roots) : std::nullopt) return *row;
     const std::size_t slash = key.find('/', std::max<std::size_t>(prefix.size(), 1));
     if (slash != std::string_view::npos) return std::string(key.substr(0, slash + 1));
     return prefix.empty() ? "(no prefix)" : prefix;
@@ -89,11 +90,13 @@ Result<Usage> read_usage(const std::filesystem::path& db, const std::string& pre
         if (!parts[i]) return failed("create a file", errno, folder);
     }
 
+    KubeRoots roots;
+    if (prefix.empty()) roots = QUORATE_TRY(read_kube_roots(db));
     Usage usage;
     usage.total.name = "total";
     std::map<std::string, std::uint16_t> rows;
     const auto row_of = [&](std::string_view key) {
-        std::string name = row_name_of(key, prefix).substr(0, row_name_max);
+        std::string name = row_name_of(key, prefix, roots).substr(0, row_name_max);
         if (rows.size() >= usage_rows_max && !rows.contains(name)) name = "(other prefixes)";
         const auto [row, is_new] = rows.try_emplace(name, static_cast<std::uint16_t>(rows.size()));
         if (is_new) usage.rows.push_back({name});

@@ -11,6 +11,7 @@
 
 #include "adapters/base/result.hpp"
 #include "core/base/ids.hpp"
+#include "core/rules/backup/kube_keys.hpp"
 
 namespace quorate::revisions {
 
@@ -35,11 +36,11 @@ struct Usage {
 };
 
 // The name of the row in which read_usage() counts this key.
-std::string row_name_of(std::string_view key, const std::string& prefix);
+std::string row_name_of(std::string_view key, const std::string& prefix, const KubeRoots& roots);
 
 // Counts the keys that begin with `prefix`, by the next part of their name. Without a prefix, the
-// objects of Kubernetes are counted by resource. `folder`: is made, and gets 24 bytes for each
-// record, so that only a part of the keys is in memory at a time; the caller deletes it.
+// objects of Kubernetes are counted as kube_row_of() says. `folder`: is made, and gets 24 bytes for
+// each record, so that only a part of the keys is in memory at a time; the caller deletes it.
 // Refused: the file is damaged.
 Result<Usage> read_usage(const std::filesystem::path& db, const std::string& prefix,
                          const std::filesystem::path& folder);

@@ -59,6 +59,21 @@ TEST_F(UsageOfEtcd, CountsKubernetesObjectsByResource) {
     EXPECT_EQ(field("widgets.example.com", "keys"), 2);
 }
 
+TEST_F(UsageOfEtcd, CountsTheOnlyControlPlaneByResourceUnderAnyPrefix) {
+    put("/kubernetes.io/pods/one/a", 1);
+    put("/kubernetes.io/namespaces/kube-system", 1);
+    EXPECT_EQ(field("pods", "keys"), 1);
+}
+
+TEST_F(UsageOfEtcd, GivesEachOfSeveralControlPlanesOneRow) {
+    for (const std::string root : {"/registry/", "/all/t1/", "/all/t10/"}) {
+        put(root + "pods/one/a", 1);
+        put(root + "namespaces/kube-system", 1);
+    }
+    EXPECT_EQ(field("/all/t1/", "keys"), 2);
+    EXPECT_EQ(field("/registry/", "keys"), 2);
+}
+
 TEST_F(UsageOfEtcd, SplitsAPrefixByTheNextPart) {
     put("/registry/pods/one/a", 1);
     put("/registry/pods/two/a", 1);

@@ -39,6 +39,7 @@ constexpr std::pair<const char*, const char*> value_names[] = {
     {"STORE", " --backup "},
     {"FORMAT", " --output --format "},
     {"TIME", " --at "},
+    {"PREFIX", " --kube-prefix "},
     {"KEY=VALUE", " --set "},
     {"KIND", " --accept-loss --for "},
     {"RULES", " --keep "},

@@ -198,7 +198,8 @@ class Keys {
         }
         QUORATE_TRY(search_.size.add_written(key.size() + value.size() + head_size));
         const std::int64_t revision = ++last_.value;
-        const auto lease_time = lease_time_in_kubernetes(key);
+        // The keys are read only once, and those with leases sort before the one that shows a root.
+        const auto lease_time = lease_time_in_kubernetes(KubeRoots().split(key));
         if (lease_time) writer_->grant(revision, *lease_time);
         writer_->add(RecordKey({revision, 0}, false).bytes(),
                      lease_time ? record_of({key, value, revision, revision, 1, revision})

@@ -19,6 +19,7 @@
 #include "adapters/revisions/content.hpp"
 #include "adapters/revisions/import/archive.hpp"
 #include "adapters/revisions/import/lease_times.hpp"
+#include "adapters/revisions/kube_roots.hpp"
 #include "adapters/revisions/merge.hpp"
 #include "adapters/revisions/record.hpp"
 
@@ -127,7 +128,8 @@ etcd::Change change_of(const Json& event) {
 
 class Applying {
   public:
-    Applying(Merge& merge, LeaseTimes& leases) : merge_(merge), leases_(leases) {}
+    Applying(Merge& merge, LeaseTimes& leases, KubeRoots roots)
+        : merge_(merge), leases_(leases), roots_(std::move(roots)) {}
 
     Result<void> take(const std::string& text, const Part& delta) {
         const std::string& object = delta.object;
@@ -156,7 +158,8 @@ class Applying {
         number_ = change.revision == revision_ ? number_ + 1 : 0;
         revision_ = change.revision;
         change.number = number_;
-        const auto usual = lease_time_in_kubernetes(change.key);
+        roots_.note(change.key);
+        const auto usual = lease_time_in_kubernetes(roots_.split(change.key));
         if (change.lease != 0) leases_[change.lease] = usual.value_or(unknown_lease_time);
         if (change.lease != 0 && !usual)
             guessed_[change.key] = change.lease;
@@ -167,6 +170,7 @@ class Applying {
 
     Merge& merge_;
     LeaseTimes& leases_;
+    KubeRoots roots_;
     std::map<std::string, std::int64_t> guessed_;
     Revision revision_;
     std::int64_t number_ = 0;
@@ -243,10 +247,12 @@ Result<FromDeltas> merged(store::ObjectStore& store, const Part& full,
         done.note = "changes after revision " + std::to_string(done.revision.value) +
                     " are missing, so later changes cannot be used";
     if (!chain.empty()) {
+        auto roots = read_kube_roots(base.path());
+        if (!roots) return damaged_object(roots.error(), full.object);
         Merge merge(base.path(), content->revision, done.revision);
         QUORATE_TRY(merge.begin());
         LeaseTimes leases;
-        Applying applying(merge, leases);
+        Applying applying(merge, leases, std::move(*roots));
         for (const Part& delta : chain) {
             const auto text = QUORATE_TRY(read_text(store, delta.object));
             QUORATE_TRY(applying.take(text, delta));

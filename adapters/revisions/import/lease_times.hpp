@@ -2,18 +2,17 @@
 #pragma once
 
 #include <optional>
-#include <string_view>
 
 #include "core/base/instant.hpp"
+#include "core/rules/backup/kube_keys.hpp"
 
 namespace quorate::revisions {
 
 // An API server keeps its events for an hour by default, and its own address for 15 s (kubernetes
 // pkg/controlplane/instance.go DefaultEndpointReconcilerTTL). nullopt: it gives this key no lease.
-inline std::optional<Span> lease_time_in_kubernetes(std::string_view key) {
-    if (key.starts_with("/registry/events/")) return hours(1);
-    if (key.starts_with("/registry/masterleases/") ||
-        key.starts_with("/registry/peerserverleases/"))
+inline std::optional<Span> lease_time_in_kubernetes(KubeKey key) {
+    if (key.path.starts_with("events/")) return hours(1);
+    if (key.path.starts_with("masterleases/") || key.path.starts_with("peerserverleases/"))
         return seconds(15);
     return std::nullopt;
 }

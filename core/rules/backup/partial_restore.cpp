@@ -2,12 +2,10 @@
 
 #include <algorithm>
 #include <tuple>
+#include <utility>
 
 namespace quorate {
 namespace {
-
-constexpr std::string_view registry_prefix = "/registry/";
-constexpr std::string_view namespaces_prefix = "/registry/namespaces/";
 
 // Kubernetes' own chains of owners have three objects. The bound also ends a cycle.
 constexpr std::size_t owner_depth_max = 8;
@@ -25,17 +23,21 @@ struct WriteOrder {
     bool operator<(const WriteOrder& other) const { return rank() < other.rank(); }
 };
 
+// A UID or an address with its root. Control planes have the same addresses, and one that was
+// copied from another has its UIDs too.
+using InRoot = std::pair<std::string_view, std::string_view>;
+
 class PartialRestorePlanner {
   public:
     PartialRestorePlanner(const SavedKeys& saved, const CurrentKeys& current,
                           const PartialRestoreOptions& options)
-        : saved_(saved), current_(current), options_(options) {
+        : saved_(saved), current_(current), options_(options), roots_(saved.roots) {
         for (const KeyContents* keys : {&saved.selected, &saved.related})
             for (const auto& [key, content] : *keys)
-                if (!content.object.uid.empty()) key_by_uid_[content.object.uid] = key;
+                if (!content.object.uid.empty()) key_by_uid_[beside(key, content.object.uid)] = key;
         for (const auto& [key, content] : current.keys)
             for (const std::string& address : content.object.addresses)
-                key_by_address_[address] = key;
+                key_by_address_[beside(key, address)] = key;
     }
 
     PartialRestorePlan plan() && {
@@ -55,6 +57,12 @@ class PartialRestorePlanner {
     }
 
   private:
+    InRoot beside(std::string_view key, std::string_view name) const {
+        return {roots_.split(key).root, name};
+    }
+    bool is_namespace(std::string_view key) const {
+        return !kube_namespace_named_by(roots_.split(key)).empty();
+    }
     const KeyContent& saved(std::string_view key) const {
         return saved_.selected.find(key)->second;
     }
@@ -70,7 +78,7 @@ class PartialRestorePlanner {
     // Empty: none of its owners is selected.
     std::string_view selected_owner(std::string_view key) const {
         for (const std::string& uid : saved(key).object.owners)
-            if (const auto owner = key_by_uid_.find(uid);
+            if (const auto owner = key_by_uid_.find(beside(key, uid));
                 owner != key_by_uid_.end() && saved_.selected.contains(owner->second))
                 return owner->second;
         return {};
@@ -83,21 +91,22 @@ class PartialRestorePlanner {
             if (owner.empty()) break;
             order.family = owner;
         }
-        order.wave = key.starts_with(namespaces_prefix) ? owner_depth_max
-                                                        : std::max<std::size_t>(order.depth, 1) - 1;
-        order.is_after_accounts = !order.family.starts_with("/registry/serviceaccounts/");
+        order.wave =
+            is_namespace(key) ? owner_depth_max : std::max<std::size_t>(order.depth, 1) - 1;
+        order.is_after_accounts = !roots_.split(order.family).path.starts_with("serviceaccounts/");
         return order;
     }
 
     // An owner about which nothing is known is not gone.
-    bool is_gone(const std::string& uid) const {
+    bool is_gone(InRoot uid) const {
         const auto owner = key_by_uid_.find(uid);
         if (owner == key_by_uid_.end()) return false;
         const std::string_view key = owner->second;
         const bool is_undecided = saved_.selected.contains(key) && !plan_.steps.contains(key);
         if (is_undecided || is_written(key)) return false;
         const KeyContent* present = now(key);
-        return present == nullptr || (!present->object.uid.empty() && present->object.uid != uid);
+        return present == nullptr ||
+               (!present->object.uid.empty() && present->object.uid != uid.second);
     }
 
     KeyStep step_for(std::string_view key) const {
@@ -117,12 +126,13 @@ class PartialRestorePlanner {
         if (object.is_terminating) return {KeyAction::skip_terminating};
         if (content.lease != 0 && !current_.leases.contains(content.lease))
             return {KeyAction::skip_lease_ended};
-        if (!object.owners.empty() && std::all_of(object.owners.begin(), object.owners.end(),
-                                                  [&](const auto& uid) { return is_gone(uid); }))
+        if (!object.owners.empty() &&
+            std::all_of(object.owners.begin(), object.owners.end(),
+                        [&](const auto& uid) { return is_gone(beside(key, uid)); }))
             return {KeyAction::skip_owner_gone,
-                    std::string(key_by_uid_.find(object.owners.front())->second)};
+                    std::string(key_by_uid_.find(beside(key, object.owners.front()))->second)};
         for (const std::string& address : object.addresses)
-            if (const auto user = key_by_address_.find(address);
+            if (const auto user = key_by_address_.find(beside(key, address));
                 user != key_by_address_.end() && user->second != key)
                 return {KeyAction::skip_address_taken, std::string(user->second), address};
         return {present == nullptr ? KeyAction::create : KeyAction::overwrite};
@@ -132,19 +142,21 @@ class PartialRestorePlanner {
         const auto is_missing = [&](const std::string& other) {
             return now(other) == nullptr && !is_written(other);
         };
+        const KubeKey place = roots_.split(key);
         const std::string& volume = saved(key).object.volume;
-        if (!volume.empty() && is_missing(key_of_kube_volume(volume)))
-            return key_of_kube_volume(volume);
-        const std::string space = key_of_kube_namespace(kube_namespace_of(key));
+        if (!volume.empty() && !place.root.empty() &&
+            is_missing(key_of_kube_volume(place.root, volume)))
+            return key_of_kube_volume(place.root, volume);
+        const std::string space = key_of_kube_namespace(place.root, kube_namespace_of(place));
         return saved_.related.contains(space) && is_missing(space) ? space : std::string();
     }
 
     void note_blocking_namespace(std::string_view key) {
-        const bool is_namespace = key.starts_with(namespaces_prefix);
-        if (!is_namespace && !is_written(key)) return;
+        if (!is_namespace(key) && !is_written(key)) return;
+        const KubeKey place = roots_.split(key);
         const std::string_view name =
-            is_namespace ? key.substr(namespaces_prefix.size()) : kube_namespace_of(key);
-        const KeyContent* space = now(key_of_kube_namespace(name));
+            is_namespace(key) ? kube_namespace_named_by(place) : kube_namespace_of(place);
+        const KeyContent* space = now(key_of_kube_namespace(place.root, name));
         if (space != nullptr && space->object.is_terminating) plan_.blocking_namespace = name;
     }
 
@@ -180,8 +192,9 @@ class PartialRestorePlanner {
     const SavedKeys& saved_;
     const CurrentKeys& current_;
     const PartialRestoreOptions& options_;
-    std::map<std::string_view, std::string_view> key_by_uid_;      // in the backup
-    std::map<std::string_view, std::string_view> key_by_address_;  // in the cluster
+    KubeRoots roots_;
+    std::map<InRoot, std::string_view> key_by_uid_;      // in the backup
+    std::map<InRoot, std::string_view> key_by_address_;  // in the cluster
     PartialRestorePlan plan_;
 };
 
@@ -193,32 +206,14 @@ bool selects(const KeySelection& selection, std::string_view key) {
             return key == selection.name;
         case KeySelection::Kind::prefix:
             return key.starts_with(selection.name);
-        case KeySelection::Kind::kube_namespace:
-            return key.starts_with(namespaces_prefix)
-                       ? key.substr(namespaces_prefix.size()) == selection.name
-                       : kube_namespace_of(key) == selection.name;
+        case KeySelection::Kind::kube_namespace: {
+            if (!key.starts_with(selection.kube_root)) return false;
+            const KubeKey place{selection.kube_root, key.substr(selection.kube_root.size())};
+            const std::string_view named = kube_namespace_named_by(place);
+            return (named.empty() ? kube_namespace_of(place) : named) == selection.name;
+        }
     }
     return false;
-}
-
-// The keys are RESOURCE/NAMESPACE/NAME, services/specs/NAMESPACE/NAME and, for custom resources,
-// GROUP/RESOURCE/NAMESPACE/NAME. GROUP/RESOURCE/NAME has no namespace; only a group has a dot.
-std::string_view kube_namespace_of(std::string_view key) {
-    if (!key.starts_with(registry_prefix)) return {};
-    key.remove_prefix(registry_prefix.size());
-    const auto slashes = std::count(key.begin(), key.end(), '/');
-    const bool has_group = key.find('.') < key.find('/');
-    if (slashes != 3 && (slashes != 2 || has_group)) return {};
-    key = key.substr(0, key.rfind('/'));
-    return key.substr(key.rfind('/') + 1);
-}
-
-std::string key_of_kube_namespace(std::string_view name) {
-    return std::string(namespaces_prefix).append(name);
-}
-
-std::string key_of_kube_volume(std::string_view name) {
-    return std::string("/registry/persistentvolumes/").append(name);
 }
 
 PartialRestorePlan plan_partial_restore(const SavedKeys& saved, const CurrentKeys& current,

@@ -12,21 +12,18 @@
 #include <vector>
 
 #include "core/base/ids.hpp"
+#include "core/rules/backup/kube_keys.hpp"
 
 namespace quorate {
 
 struct KeySelection {
     enum class Kind { key, prefix, kube_namespace };
     Kind kind = Kind::key;
-    std::string name;  // not empty
+    std::string name;                                        // not empty
+    std::string kube_root = std::string(default_kube_root);  // that a namespace is in
 };
 
 bool selects(const KeySelection& selection, std::string_view key);
-
-// The Kubernetes namespace of the object with this key; empty: it has none.
-std::string_view kube_namespace_of(std::string_view key);
-std::string key_of_kube_namespace(std::string_view name);
-std::string key_of_kube_volume(std::string_view name);
 
 // What is known of a Kubernetes object. All is empty for other values, and for encrypted ones.
 struct KubeObject {
@@ -49,11 +46,12 @@ using KeyContents = std::map<std::string, KeyContent, std::less<>>;
 struct SavedKeys {
     KeyContents selected;
     KeyContents related = {};  // their namespaces and owners, where these are not selected
+    KubeRoots roots = {};
 };
 
 struct CurrentKeys {
     // Those that exist of: the selected and related keys, the namespaces and volumes that they
-    // name, and all Services if a Service is selected.
+    // name, and all Services of a control plane if one of them is selected.
     KeyContents keys = {};
     std::set<std::int64_t> leases = {};  // those of the selected keys that have not ended
 };

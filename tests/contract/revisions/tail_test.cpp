@@ -495,6 +495,18 @@ TEST_F(Tail, GoesOnAfterALostAnswer) {
     expect_equal(tail.reached());
 }
 
+TEST_F(Tail, LetsRenewedLeasesWaitUnderThePrefixOfAnyControlPlane) {
+    must(client().put("/all/t1/namespaces/kube-system", "", patience));
+    TailWriter tail(new_snapshot(), {});
+    const auto is_due_after = [&](const std::string& key) {
+        must(client().put(key, "", patience));
+        return !tail.take(client(), next(tail)) || tail.is_due();
+    };
+    EXPECT_FALSE(is_due_after("/all/t1/leases/kube-system/a"));
+    EXPECT_FALSE(is_due_after("/registry/masterleases/a"));
+    EXPECT_TRUE(is_due_after("/all/app/leases/a"));
+}
+
 // As when the disk for backups is not mounted.
 TEST_F(Tail, WaitsInItsSpoolForAStoreThatHasItsSnapshot) {
     const Spool spool(dir / "spool");

@@ -4,6 +4,7 @@
 #include <map>
 
 #include "adapters/backup/member.hpp"
+#include "adapters/revisions/kube_roots.hpp"
 #include "adapters/revisions/record.hpp"
 #include "adapters/revisions/usage.hpp"
 
@@ -13,6 +14,7 @@ namespace {
 // etcd reads all of them into its memory at once.
 constexpr std::int64_t revisions_sampled = 300;
 constexpr Span sampling_time = milliseconds(700);
+constexpr Span roots_lookup_time = milliseconds(700);
 constexpr std::size_t prefixes_named = 3;
 
 std::vector<etcd::Change> newest_changes(etcd::Client& client) {
@@ -37,6 +39,14 @@ std::map<std::string, std::uint64_t> created_by(const std::vector<etcd::Change>&
     return sizes;
 }
 
+// The sample does not show whether there are other control planes, so one with a prefix of its own
+// is always named by that.
+std::string grower_of(std::string_view key, const KubeRoots& roots) {
+    const std::string_view root = roots.split(key).root;
+    return root.empty() || root == default_kube_root ? revisions::row_name_of(key, "", {})
+                                                     : std::string(root);
+}
+
 }  // namespace
 
 std::string describe_growth(Remote& target, const ClusterStatus& status) {
@@ -44,10 +54,15 @@ std::string describe_growth(Remote& target, const ClusterStatus& status) {
     if (std::ranges::none_of(status.members, has_forecast)) return {};
     const auto member = target.member(MemberChoice::any);
     if (!member) return {};
+    const auto created = created_by(newest_changes(*member->client));
+    std::vector<std::string_view> keys;
+    for (const auto& [key, size] : created)
+        keys.push_back(key);
+    const KubeRoots roots = revisions::look_up_kube_roots(*member->client, keys, roots_lookup_time);
     std::map<std::string, std::uint64_t> by_prefix;
     std::uint64_t total = 0;
-    for (const auto& [key, size] : created_by(newest_changes(*member->client))) {
-        by_prefix[revisions::row_name_of(key, "")] += size;
+    for (const auto& [key, size] : created) {
+        by_prefix[grower_of(key, roots)] += size;
         total += size;
     }
     std::string text;

@@ -8,8 +8,8 @@
 
 namespace quorate::cli {
 
-// A line with the prefixes or Kubernetes resources that have most of the newest keys, by size.
-// Empty: there is no forecast, or no member shows such keys.
+// A line with the prefixes, Kubernetes resources or control planes that have most of the newest
+// keys, by size. Empty: there is no forecast, or no member shows such keys.
 std::string describe_growth(Remote& target, const ClusterStatus& status);
 
 }  // namespace quorate::cli

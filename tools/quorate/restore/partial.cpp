@@ -8,10 +8,12 @@
 
 #include "adapters/base/files.hpp"
 #include "adapters/base/opened_files.hpp"
+#include "adapters/base/scratch.hpp"
 #include "adapters/base/sha256.hpp"
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/json/text.hpp"
 #include "adapters/revisions/kube_object.hpp"
+#include "adapters/revisions/kube_roots.hpp"
 #include "adapters/revisions/partial_restore.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/print/render.hpp"
@@ -39,8 +41,10 @@ const char* selection_option(KeySelection::Kind kind) {
     return "";
 }
 
-std::string selection_text(const KeySelection& selection) {
-    return selection_option(selection.kind) + (" " + as_word(selection.name));
+std::string selection_text(const PartialRestoreArguments& arguments) {
+    return selection_option(arguments.selection->kind) +
+           (" " + as_word(arguments.selection->name)) +
+           (arguments.kube_prefix ? " --kube-prefix " + as_word(*arguments.kube_prefix) : "");
 }
 
 // A key is any bytes. Those that are not printable ASCII, and the backslash, become \xNN.
@@ -141,16 +145,53 @@ bool has_history(const Source& source) {
     return !listed || !listed->snapshots.empty();
 }
 
+Result<std::string> only_kube_root(const KubeRoots& roots) {
+    constexpr std::size_t listed_max = 20;
+    const auto& found = roots.found();
+    if (found.size() <= 1) return found.empty() ? std::string(default_kube_root) : *found.begin();
+    std::string list;
+    std::size_t listed = 0;
+    for (auto root = found.begin(); root != found.end() && listed < listed_max; ++root)
+        list += (listed++ == 0 ? "" : ", ") + escaped_key(root->substr(0, 200));
+    if (listed < found.size()) list += " and " + std::to_string(found.size() - listed) + " more";
+    return bad_input(
+        "the backup has several control planes: " + list + "; choose one with --kube-prefix",
+        "--kube-namespace");
+}
+
+// The root of a namespace whose deletion is still to be found, by the newest state of the backup.
+Result<std::string> newest_kube_root(const PartialRestoreArguments& arguments, const Source& source,
+                                     const fs::path& folder) {
+    if (arguments.kube_prefix) return kube_root_of_prefix(*arguments.kube_prefix);
+    QUORATE_TRY(as_input(check_source(source, warn)));
+    const Scratch newest(folder / "newest.db");
+    // Its warnings are about a state that is not restored.
+    if (const auto fetched = fetch_source(source, newest.path(), [](const std::string&) {});
+        !fetched)
+        return unusable(fetched.error());
+    return only_kube_root(
+        QUORATE_TRY(with_cause(FailureCause::snapshot, revisions::read_kube_roots(newest.path()))));
+}
+
 struct FetchedKeys {
     RestorePreview preview;
     SavedKeys saved;
 };
 
-Result<FetchedKeys> fetch_keys(const KeySelection& selection, const Source& source,
+Result<FetchedKeys> fetch_keys(const PartialRestoreArguments& arguments, const Source& source,
                                const fs::path& folder) {
     auto preview = QUORATE_TRY(preview_restore(source, nullptr, folder));
-    auto saved =
-        QUORATE_TRY(as_input(revisions::read_saved_keys(folder / "snapshot.db", selection)));
+    const fs::path db = folder / "snapshot.db";
+    KubeRoots roots;
+    if (arguments.kube_prefix)  // also one that lies within another, and would not be found
+        roots.note(
+            key_of_kube_namespace(kube_root_of_prefix(*arguments.kube_prefix), "kube-system"));
+    else
+        roots = QUORATE_TRY(with_cause(FailureCause::snapshot, revisions::read_kube_roots(db)));
+    KeySelection selection = *arguments.selection;
+    if (selection.kind == KeySelection::Kind::kube_namespace)
+        selection.kube_root = QUORATE_TRY(only_kube_root(roots));
+    auto saved = QUORATE_TRY(as_input(revisions::read_saved_keys(db, selection, std::move(roots))));
     return FetchedKeys{std::move(preview), std::move(saved)};
 }
 
@@ -188,12 +229,28 @@ void add_partial_restore_options(const Verb& verb, PartialRestoreArguments& argu
         .excludes({"--key", "--prefix"});
     verb.add_flag("--overwrite", arguments.overwrite,
                   "with one of these three: also replace keys that exist with another value");
+    verb.add_option(
+        "--kube-prefix",
+        [&arguments](const std::string& prefix) { arguments.kube_prefix = prefix; },
+        "with --kube-namespace: the --etcd-prefix of its API server, if several control planes "
+        "share this etcd");
 }
 
 Result<void> check_partial_restore_options(const PartialRestoreArguments& arguments) {
     const auto& selection = arguments.selection;
     if (!selection && arguments.overwrite)
         return refused("needs --key, --prefix or --kube-namespace", "--overwrite");
+    if (const auto& prefix = arguments.kube_prefix) {
+        if (!selection || selection->kind != KeySelection::Kind::kube_namespace)
+            return refused("needs --kube-namespace", "--kube-prefix");
+        const auto depth =
+            static_cast<std::size_t>(std::ranges::count(kube_root_of_prefix(*prefix), '/'));
+        if (prefix->empty() || depth > KubeRoots::depth_max)
+            return refused(
+                "needs the --etcd-prefix of an API server, such as /tenant-a, with at most " +
+                    std::to_string(KubeRoots::depth_max - 1) + " parts",
+                "--kube-prefix");
+    }
     if (!selection) return {};
     if (selection->name.empty()) return refused("needs a value", selection_option(selection->kind));
     if (selection->kind == KeySelection::Kind::kube_namespace &&
@@ -204,7 +261,7 @@ Result<void> check_partial_restore_options(const PartialRestoreArguments& argume
 
 std::string partial_restore_options(const PartialRestoreArguments& arguments) {
     if (!arguments.selection) return {};
-    return " " + selection_text(*arguments.selection) + (arguments.overwrite ? " --overwrite" : "");
+    return " " + selection_text(arguments) + (arguments.overwrite ? " --overwrite" : "");
 }
 
 Result<PartialRestorePreview> preview_partial_restore(const PartialRestoreArguments& arguments,
@@ -213,14 +270,18 @@ Result<PartialRestorePreview> preview_partial_restore(const PartialRestoreArgume
     const KeySelection& selection = *arguments.selection;
     source.asker = backup_owner(member);
     source.workplace = folder;
-    if (source.moment == backup::Moment{} && source.name.empty() && has_history(source))
-        source.moment = {.deleted_key = selection.name, .deleted_kind = selection.kind};
+    if (source.moment == backup::Moment{} && source.name.empty() && has_history(source)) {
+        backup::Moment deletion{.deleted_key = selection.name, .deleted_kind = selection.kind};
+        if (selection.kind == KeySelection::Kind::kube_namespace)
+            deletion.kube_root = QUORATE_TRY(newest_kube_root(arguments, source, folder));
+        source.moment = deletion;
+    }
     await_deletion_in_backup(source, member);
     QUORATE_TRY(as_input(check_source(source, warn)));
-    const auto fetched = QUORATE_TRY(fetch_keys(selection, source, folder));
+    const auto fetched = QUORATE_TRY(fetch_keys(arguments, source, folder));
     const auto& [whole, saved] = fetched;
     if (saved.selected.empty())
-        return bad_input(whole.plan.name + ": has no key for " + selection_text(selection) +
+        return bad_input(whole.plan.name + ": has no key for " + selection_text(arguments) +
                          "; check the name, or choose another moment");
     // Consent covers the values that are read next, and no later write.
     const Revision planned_at = member.client->status(ask_deadline).revision;
@@ -243,7 +304,7 @@ Result<PartialRestorePreview> preview_partial_restore(const PartialRestoreArgume
 Result<void> apply_partial_restore(const PartialRestoreArguments& arguments, const Source& source,
                                    const std::string& token, const ServingMember& member,
                                    const fs::path& folder) {
-    const auto fetched = QUORATE_TRY(fetch_keys(*arguments.selection, source, folder));
+    const auto fetched = QUORATE_TRY(fetch_keys(arguments, source, folder));
     const Revision planned_at = revision_in_token(token);
     if (token != partial_token(arguments, fetched.saved, member.origin, planned_at))
         return failure_of(
@@ -316,20 +377,24 @@ bool is_partial_restore(const RestorePlan& plan) {
 
 Result<void> write_selection(const machine::Layout& layout,
                              const PartialRestoreArguments& arguments) {
-    const nlohmann::json json = {
-        {selection_option(arguments.selection->kind), arguments.selection->name},
-        {"--overwrite", arguments.overwrite}};
+    nlohmann::json json = {{selection_option(arguments.selection->kind), arguments.selection->name},
+                           {"--overwrite", arguments.overwrite}};
+    if (arguments.kube_prefix) json["--kube-prefix"] = *arguments.kube_prefix;
     return replace_file(selection_file(layout), json_lines(json) + "\n");
 }
 
 Result<PartialRestoreArguments> read_selection(const machine::Layout& layout) {
     const auto text = QUORATE_TRY(read_file(selection_file(layout)));
     nlohmann::json json = json_in(text.value_or(""));
-    for (const KeySelection::Kind kind : selection_kinds)
-        if (json.is_object() && json[selection_option(kind)].is_string())
-            return PartialRestoreArguments{
-                KeySelection{kind, json[selection_option(kind)].get<std::string>()},
-                json["--overwrite"] == true};
+    for (const KeySelection::Kind kind : selection_kinds) {
+        if (!json.is_object() || !json[selection_option(kind)].is_string()) continue;
+        PartialRestoreArguments arguments{
+            KeySelection{kind, json[selection_option(kind)].get<std::string>()},
+            json["--overwrite"] == true};
+        if (json["--kube-prefix"].is_string())
+            arguments.kube_prefix = json["--kube-prefix"].get<std::string>();
+        if (check_partial_restore_options(arguments)) return arguments;
+    }
     return refused("is missing or damaged; run quorate restore plan", selection_file(layout));
 }
 

@@ -17,11 +17,12 @@ namespace quorate::cli {
 struct PartialRestoreArguments {
     std::optional<KeySelection> selection;  // nullopt: the whole cluster is restored
     bool overwrite = false;
+    std::optional<std::string> kube_prefix = {};  // nullopt: the only one that the backup has
 };
 
-// --key, --prefix, --kube-namespace and --overwrite.
+// --key, --prefix, --kube-namespace, and the options that go with them.
 void add_partial_restore_options(const Verb& verb, PartialRestoreArguments& arguments);
-// Refused: the selection is empty or no valid name, or --overwrite stands alone.
+// Refused: the selection is empty or no valid name, or an option does not go with it.
 Result<void> check_partial_restore_options(const PartialRestoreArguments& arguments);
 // The same as options of a command that a person is to type, each after a space.
 std::string partial_restore_options(const PartialRestoreArguments& arguments);

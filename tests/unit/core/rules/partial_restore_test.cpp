@@ -50,6 +50,41 @@ TEST_F(PartialRestore, OfANamespaceSelectsItsObjectsOfAllKinds) {
         EXPECT_FALSE(selects(prod, key)) << key;
 }
 
+TEST_F(PartialRestore, OfANamespaceSelectsNothingOfAnotherControlPlane) {
+    const KeySelection prod{KeySelection::Kind::kube_namespace, "prod", "/t1/"};
+    EXPECT_TRUE(selects(prod, "/t1/namespaces/prod"));
+    EXPECT_TRUE(selects(prod, "/t1/secrets/prod/a"));
+    EXPECT_FALSE(selects(prod, "/t10/secrets/prod/a"));
+    EXPECT_FALSE(selects(prod, "/registry/secrets/prod/a"));
+}
+
+TEST(KubeRoots, AreThePrefixesOfTheNamespaceKubeSystem) {
+    KubeRoots roots;
+    for (const char* key : {"/t1/namespaces/kube-system", "/all/t2/namespaces/kube-system",
+                            "/t3/namespaces/default", "/t4/my-namespaces/kube-system"})
+        roots.note(key);
+    EXPECT_EQ(roots.found(), (std::set<std::string, std::less<>>{"/all/t2/", "/t1/"}));
+    EXPECT_EQ(roots.split("/all/t2/pods/a/b").path, "pods/a/b");
+    EXPECT_EQ(roots.split("/t10/pods/a/b").root, "");
+    EXPECT_EQ(roots.split("/registry/pods/a/b").root, "/registry/");
+}
+
+TEST(KubeRoots, AreNotMadeByAnObjectWithSuchAName) {
+    const char* const keys[] = {"/t1/namespaces/kube-system",
+                                "/t1/configmaps/namespaces/kube-system"};
+    for (const int first : {0, 1}) {
+        KubeRoots roots;
+        roots.note(keys[first]);
+        roots.note(keys[1 - first]);
+        EXPECT_EQ(roots.found(), (std::set<std::string, std::less<>>{"/t1/"}));
+    }
+}
+
+TEST(KubeRoots, AreWrittenAsTheApiServerTakesItsPrefix) {
+    for (const char* prefix : {"a/b", "/a/b", "/a//b/"})
+        EXPECT_EQ(kube_root_of_prefix(prefix), "/a/b/");
+}
+
 TEST_F(PartialRestore, CreatesWhatIsMissingAndKeepsWhatExists) {
     for (const char* key : {"missing", "other", "same"})
         save(key);
@@ -104,11 +139,27 @@ TEST_F(PartialRestore, GivesNoAddressToTwoServices) {
     EXPECT_EQ(action("a"), KeyAction::skip_address_taken);
 }
 
+TEST_F(PartialRestore, LetsTwoControlPlanesHaveTheSameAddress) {
+    saved.roots.note("/t1/namespaces/kube-system");
+    saved.roots.note("/t2/namespaces/kube-system");
+    save("/t1/services/specs/prod/a").addresses = {"node port 30080"};
+    exists("/t2/services/specs/prod/b").addresses = {"node port 30080"};
+    EXPECT_EQ(action("/t1/services/specs/prod/a"), KeyAction::create);
+}
+
+TEST_F(PartialRestore, KnowsKubernetesOrderUnderAnyPrefix) {
+    saved.roots.note("/t/namespaces/kube-system");
+    for (const char* key : {"/t/namespaces/a", "/t/secrets/a/b", "/t/serviceaccounts/a/b"})
+        save(key);
+    EXPECT_EQ(order(), "/t/serviceaccounts/a/b /t/secrets/a/b ... /t/namespaces/a ");
+}
+
 TEST_F(PartialRestore, NamesTheVolumeThatAClaimHasLost) {
-    save("claim").volume = "disk";
-    EXPECT_EQ(plan().steps.at("claim").other_key, "/registry/persistentvolumes/disk");
+    const std::string claim = "/registry/persistentvolumeclaims/prod/a";
+    save(claim).volume = "disk";
+    EXPECT_EQ(plan().steps.at(claim).other_key, "/registry/persistentvolumes/disk");
     exists("/registry/persistentvolumes/disk");
-    EXPECT_EQ(plan().steps.at("claim").other_key, "");
+    EXPECT_EQ(plan().steps.at(claim).other_key, "");
 }
 
 TEST_F(PartialRestore, WritesNothingIntoATerminatingNamespace) {
