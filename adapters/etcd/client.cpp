@@ -57,6 +57,17 @@ bool has_history_before(Revision at, Link& link, gpr_timespec until) {
                                 count_locally(link, std::string(1, '\0'), {at.value - 1}, until));
 }
 
+pb::TxnRequest if_unchanged(const std::vector<StoredKey>& keys) {
+    pb::TxnRequest request;
+    for (const StoredKey& one : keys) {
+        pb::Compare& compare = *request.add_compare();
+        compare.set_target(pb::Compare::MOD);
+        compare.set_key(one.key);
+        compare.set_mod_revision(one.modified.value);
+    }
+    return request;
+}
+
 // kube-apiserver writes the second with each compaction, whatever its prefix is, but not before it
 // has run for five minutes [k8s.io/apiserver pkg/storage/etcd3/compact.go]. Other prefixes do not
 // count here: API servers that share an etcd often leave the compaction to it, as Kamaji's do.
@@ -559,17 +570,21 @@ Answer<std::vector<StoredKey>> Client::range(const std::string& first, const std
 }
 
 Answer<bool> Client::compare_and_put(const std::vector<StoredKey>& keys, Span deadline) {
-    pb::TxnRequest request;
+    pb::TxnRequest request = if_unchanged(keys);
     for (const StoredKey& one : keys) {
-        pb::Compare& compare = *request.add_compare();
-        compare.set_target(pb::Compare::MOD);
-        compare.set_key(one.key);
-        compare.set_mod_revision(one.modified.value);
         pb::PutRequest& write = *request.add_success()->mutable_request_put();
         write.set_key(one.key);
         write.set_value(one.value);
         write.set_lease(one.lease);
     }
+    return then<bool>(call(*wire_->link, methods::txn, request, deadline_after(deadline)),
+                      [](const auto& response) { return response.succeeded(); });
+}
+
+Answer<bool> Client::compare_and_erase(const std::vector<StoredKey>& keys, Span deadline) {
+    pb::TxnRequest request = if_unchanged(keys);
+    for (const StoredKey& one : keys)
+        request.add_success()->mutable_request_delete_range()->set_key(one.key);
     return then<bool>(call(*wire_->link, methods::txn, request, deadline_after(deadline)),
                       [](const auto& response) { return response.succeeded(); });
 }

@@ -180,6 +180,8 @@ class Client {
     // Writes all keys in one transaction if each was last written at its `modified`, where 0 means
     // that it does not exist. False: one was not, and nothing was written.
     Answer<bool> compare_and_put(const std::vector<StoredKey>& keys, Span deadline);
+    // The same, but deletes the keys.
+    Answer<bool> compare_and_erase(const std::vector<StoredKey>& keys, Span deadline);
 
     // Writes the database to a file, which appears only when it is complete and on disk. Only one
     // call at a time may write to a path.

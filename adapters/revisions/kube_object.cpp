@@ -43,6 +43,17 @@ void add_addresses(KubeObject& service, std::string_view spec) {
     }
 }
 
+// The field numbers are those of IPAddressSpec and ParentReference in
+// k8s.io/api/networking/v1/generated.proto.
+std::string service_of_address(std::string_view spec) {
+    constexpr std::uint64_t parent_reference = 1, resource = 2, its_namespace = 3, name = 4;
+    const std::string_view parent = proto_bytes(spec, parent_reference);
+    if (proto_bytes(parent, resource) != "services") return {};
+    return std::string(proto_bytes(parent, its_namespace))
+        .append("/")
+        .append(proto_bytes(parent, name));
+}
+
 // The field numbers are those of runtime.Unknown, ObjectMeta and OwnerReference in the files
 // generated.proto of k8s.io/apimachinery.
 std::optional<KubeObject> from_protobuf(std::string_view envelope) {
@@ -60,6 +71,7 @@ std::optional<KubeObject> from_protobuf(std::string_view envelope) {
     const std::string_view its_kind = proto_bytes(proto_bytes(envelope, type), kind);
     const std::string_view its_spec = proto_bytes(proto_bytes(envelope, raw), spec);
     if (its_kind == "Service") add_addresses(object, its_spec);
+    if (its_kind == "IPAddress") object.service = service_of_address(its_spec);
     if (its_kind == "PersistentVolumeClaim") object.volume = proto_bytes(its_spec, volume_name);
     return object;
 }

@@ -15,6 +15,11 @@ namespace {
 
 constexpr Span key_call_deadline = seconds(30);
 constexpr std::int64_t keys_per_read = 64;
+// etcd counts the rest of the range for each page, so many small keys are read in larger pages.
+constexpr std::int64_t small_keys_per_read = 1024;
+constexpr std::size_t small_key_bytes = 8 << 10;
+// An exact restore writes a key again that a client has deleted, but not for ever.
+constexpr int rounds_max = 5;
 // Halving a transaction down to one key takes seven attempts, and an election a few more.
 constexpr int attempts_without_progress_max = 12;
 // Kubernetes' controllers see a write within milliseconds, and do not tell when they have.
@@ -23,6 +28,12 @@ constexpr auto pause_before_retry = std::chrono::seconds(1);
 
 KubeObject object_or_none(std::string_view value) {
     return read_kube_object(value).value_or(KubeObject{});
+}
+
+tl::unexpected<Failure> too_many_bytes() {
+    return refused("hold more than " + std::to_string(selected_bytes_max >> 20) +
+                       " MiB; restore them in parts, by longer prefixes",
+                   "the selected keys");
 }
 
 // The newest version of each key that `wanted` accepts.
@@ -42,10 +53,7 @@ Result<KeyContents> read_live_keys(
         bytes += key.size() + value.size();
         keys.emplace(key, KeyContent{std::string(value), lease_of(record.value)});
     }));
-    if (bytes > selected_bytes_max)
-        return refused("hold more than " + std::to_string(selected_bytes_max >> 20) +
-                           " MiB; restore them in parts, by longer prefixes",
-                       "the selected keys");
+    if (bytes > selected_bytes_max) return too_many_bytes();
     for (auto& [key, content] : keys)
         content.object = object_or_none(content.value);
     return keys;
@@ -71,8 +79,9 @@ bool is_refused_as(const etcd::Answer<T>& answer, Refusal refusal) {
 
 // The next keys from `first` to `last`; none: there are no more.
 Result<std::vector<etcd::StoredKey>> read_page(etcd::Client& member, const std::string& first,
-                                               const std::string& last) {
-    auto answer = member.range(first, last, keys_per_read, key_call_deadline);
+                                               const std::string& last,
+                                               std::int64_t limit = keys_per_read) {
+    auto answer = member.range(first, last, limit, key_call_deadline);
     if (is_refused_as(answer, Refusal::not_possible))  // the values are too large for one answer
         answer = member.range(first, last, 1, key_call_deadline);
     if (auto* page = std::get_if<std::vector<etcd::StoredKey>>(&answer)) return std::move(*page);
@@ -98,12 +107,21 @@ Result<void> read_named(etcd::Client& member, const std::set<std::string>& names
 // `prefix`: ends with a slash.
 Result<void> read_prefix(etcd::Client& member, const std::string& prefix, KeyContents& keys) {
     const std::string first_after = prefix.substr(0, prefix.size() - 1) + char{'/' + 1};
+    std::size_t bytes = 0;
+    std::int64_t limit = keys_per_read;
     for (std::string next = prefix;;) {
-        const auto page = QUORATE_TRY(read_page(member, next, first_after));
-        for (const etcd::StoredKey& one : page)
-            if (one.key != first_after) add_current(keys, one);
-        if (page.empty() || page.back().key == first_after) return {};
+        const auto page = QUORATE_TRY(read_page(member, next, first_after, limit));
+        const std::size_t bytes_before = bytes;
+        for (const etcd::StoredKey& one : page) {
+            if (one.key == first_after) return {};
+            if ((bytes += one.key.size() + one.value.size()) > selected_bytes_max)
+                return too_many_bytes();
+            add_current(keys, one);
+        }
+        if (page.empty()) return {};
         next = page.back().key + '\0';
+        limit = bytes - bytes_before < page.size() * small_key_bytes ? small_keys_per_read
+                                                                     : keys_per_read;
     }
 }
 
@@ -112,39 +130,56 @@ struct KeyRestorer {
     etcd::Client& member;
     const SavedKeys& saved;
     PartialRestoreOptions options;
-    decltype(PartialRestorePlan::steps) written = {};
+    decltype(PartialRestorePlan::steps) changed = {};
 
     // Unavailable: another attempt may succeed.
     Result<PartialRestorePlan> attempt() {
-        const auto current = QUORATE_TRY(read_current_keys(member, saved));
-        PartialRestorePlan plan = plan_partial_restore(saved, current, options);
-        for (const RestoreTransaction& transaction : plan.transactions) {
-            if (transaction.after_pause) std::this_thread::sleep_for(pause_for_controllers);
-            QUORATE_TRY(write(transaction, current));
-            for (const std::string& key : transaction.keys)
-                written[key] = plan.steps[key];
+        for (int round = 0; round < rounds_max; ++round) {
+            const auto current =
+                QUORATE_TRY(read_current_keys(member, saved, options.exact_prefix));
+            PartialRestorePlan plan = plan_partial_restore(saved, current, options);
+            QUORATE_TRY(carry_out(plan, current));
+            // Only another read shows what clients have done to the prefix meanwhile.
+            if (!options.exact_prefix.empty() && !plan.transactions.empty()) continue;
+            for (const auto& [key, step] : changed)
+                if (KeyStep& last = plan.steps[key];
+                    options.exact_prefix.empty() || last.action != KeyAction::keep_newer)
+                    last = step;
+            return plan;
         }
-        for (const auto& [key, step] : written)
-            plan.steps[key] = step;
-        return plan;
+        return refused("a client keeps deleting keys that were restored, and must be stopped",
+                       "etcd");
     }
 
-    Result<void> write(const RestoreTransaction& transaction, const CurrentKeys& current) {
-        std::vector<etcd::StoredKey> puts;
-        for (const std::string& key : transaction.keys) {
-            const KeyContent& content = saved.selected.find(key)->second;
-            const auto present = current.keys.find(key);
-            puts.push_back({key, content.value, content.lease, Revision{},
-                            present == current.keys.end() ? Revision{} : present->second.modified});
+    Result<void> carry_out(const PartialRestorePlan& plan, const CurrentKeys& current) {
+        for (const RestoreTransaction& transaction : plan.transactions) {
+            if (transaction.after_pause) std::this_thread::sleep_for(pause_for_controllers);
+            QUORATE_TRY(commit(transaction, current));
+            for (const std::string& key : transaction.keys)
+                changed[key] = plan.steps.at(key);
         }
-        const auto answer = member.compare_and_put(puts, key_call_deadline);
+        return {};
+    }
+
+    Result<void> commit(const RestoreTransaction& transaction, const CurrentKeys& current) {
+        std::vector<etcd::StoredKey> keys;
+        for (const std::string& key : transaction.keys) {
+            etcd::StoredKey& one = keys.emplace_back(etcd::StoredKey{key, {}});
+            if (const auto present = current.keys.find(key); present != current.keys.end())
+                one.modified = present->second.modified;
+            if (transaction.erases) continue;
+            one.value = saved.selected.at(key).value;
+            one.lease = saved.selected.at(key).lease;
+        }
+        const auto answer = transaction.erases ? member.compare_and_erase(keys, key_call_deadline)
+                                               : member.compare_and_put(keys, key_call_deadline);
         const bool* succeeded = std::get_if<bool>(&answer);
         if (succeeded != nullptr && *succeeded) return {};
         if (succeeded != nullptr || is_refused_as(answer, Refusal::precondition))
             return unavailable("clients keep changing the keys or their leases", "etcd");
         // This etcd was started with lower limits for a transaction than its defaults.
-        if (is_refused_as(answer, Refusal::not_possible) && puts.size() > 1) {
-            options.transaction_keys_max = puts.size() / 2;
+        if (is_refused_as(answer, Refusal::not_possible) && keys.size() > 1) {
+            options.transaction_keys_max = keys.size() / 2;
             return unavailable(std::get<Refused>(answer).text, "etcd");
         }
         if (is_refused_as(answer, Refusal::not_possible) &&
@@ -152,7 +187,7 @@ struct KeyRestorer {
             return refused(
                 "is too large for a transaction, which needs more room than a put; raise etcd's "
                 "--max-request-bytes",
-                "key " + without_line_ends(puts.front().key.substr(0, 200)));
+                "key " + without_line_ends(keys.front().key.substr(0, 200)));
         return call_failure(answer);
     }
 };
@@ -186,7 +221,8 @@ Result<SavedKeys> read_saved_keys(const std::filesystem::path& db, const KeySele
     return SavedKeys{std::move(selected), std::move(related), std::move(roots)};
 }
 
-Result<CurrentKeys> read_current_keys(etcd::Client& member, const SavedKeys& saved) {
+Result<CurrentKeys> read_current_keys(etcd::Client& member, const SavedKeys& saved,
+                                      const std::string& exact_prefix) {
     std::set<std::string> names;
     std::set<std::int64_t> leases;
     std::set<std::string_view> roots_with_services;
@@ -204,6 +240,11 @@ Result<CurrentKeys> read_current_keys(etcd::Client& member, const SavedKeys& sav
         if (!content.object.addresses.empty()) roots_with_services.insert(place.root);
     }
     CurrentKeys current;
+    if (!exact_prefix.empty()) {
+        QUORATE_TRY(read_prefix(member, exact_prefix, current.keys));
+        std::erase_if(names,
+                      [&](const std::string& name) { return name.starts_with(exact_prefix); });
+    }
     QUORATE_TRY(read_named(member, names, current.keys));
     for (const std::string_view root : roots_with_services)
         QUORATE_TRY(read_prefix(member, std::string(root) + "services/specs/", current.keys));
@@ -219,10 +260,10 @@ Result<PartialRestorePlan> restore_keys(etcd::Client& member, const SavedKeys& s
                                         PartialRestoreOptions options) {
     KeyRestorer restorer{member, saved, options};
     for (int in_vain = 0;;) {
-        const std::size_t written_before = restorer.written.size();
+        const std::size_t changed_before = restorer.changed.size();
         auto outcome = restorer.attempt();
         if (outcome || outcome.error().kind == FailureKind::refused) return outcome;
-        in_vain = restorer.written.size() > written_before ? 0 : in_vain + 1;
+        in_vain = restorer.changed.size() > changed_before ? 0 : in_vain + 1;
         if (in_vain == attempts_without_progress_max) return outcome;
         std::this_thread::sleep_for(pause_before_retry);  // no event says that etcd writes again
     }

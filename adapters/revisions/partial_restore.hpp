@@ -1,6 +1,7 @@
 // Reads some keys from a snapshot and writes them into a running cluster, as
-// core/rules/backup/partial_restore.hpp decides. Each write is a compare-and-swap, so no client's
-// write is lost, and a restore that was interrupted can be repeated.
+// core/rules/backup/partial_restore.hpp decides. Each write and each deletion is a
+// compare-and-swap, so no client's write is lost, and a restore that was interrupted can be
+// repeated.
 #pragma once
 
 #include <cstddef>
@@ -20,10 +21,14 @@ inline constexpr std::size_t selected_bytes_max = std::size_t{512} << 20;
 Result<SavedKeys> read_saved_keys(const std::filesystem::path& db, const KeySelection& selection,
                                   KubeRoots roots);
 
-// Unavailable: the member does not answer. Refused: it does not let this client read the keys.
-Result<CurrentKeys> read_current_keys(etcd::Client& member, const SavedKeys& saved);
+// `exact_prefix`: as in PartialRestoreOptions; it ends with a slash. Unavailable: the member does
+// not answer. Refused: it does not let this client read the keys, or they exceed
+// `selected_bytes_max`.
+Result<CurrentKeys> read_current_keys(etcd::Client& member, const SavedKeys& saved,
+                                      const std::string& exact_prefix);
 
 // Plans and writes, and plans again whenever a client was quicker. Returns what became of each key.
+// An exact restore ends only when a further read finds nothing to change.
 // If the result names a blocking namespace, the restore has stopped there. After a failure, some of
 // the keys may have been written.
 Result<PartialRestorePlan> restore_keys(etcd::Client& member, const SavedKeys& saved,

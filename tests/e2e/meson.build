@@ -66,6 +66,7 @@ endforeach
 
 # Some keys return into a running cluster. The long cases need Kubernetes, or wait for a backup in vain.
 partial_restore_tests = executable('partial_restore', 'partial_restore_test.cpp',
+  cpp_args: '-DQUORATE_E2E_SUPPORT="' + meson.current_source_dir() + '/support"',
   include_directories: root, link_with: [e2e_support, adapters_agent],
   dependencies: [gtest_main_light, json, threads])
 foreach name, cases : {'partial-restore': '-Long*', 'partial-restore-long': 'Long*'}

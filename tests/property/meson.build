@@ -56,6 +56,10 @@ test('backup_history_laws', executable('backup_history_laws', 'main.cpp', 'backu
   include_directories: root, override_options: together, link_with: core_rules, dependencies: [gtest, rapidcheck]),
   env: {'QUORATE_LAW_CASES': '100000'}, suite: ['property', 'short'], timeout: 300)
 
+test('exact_restore_laws', executable('exact_restore_laws', 'main.cpp', 'exact_restore_laws.cpp',
+  include_directories: root, override_options: together, link_with: core_rules, dependencies: [gtest, rapidcheck]),
+  suite: ['property', 'short'], timeout: 300)
+
 test('salvage_laws', executable('salvage_laws', 'main.cpp', 'core_salvage_laws.cpp',
   include_directories: root, override_options: together, link_with: core_rules, dependencies: [gtest, rapidcheck]),
   suite: ['property', 'short'], timeout: 300)

@@ -69,6 +69,7 @@ Guide guide_to_quorate() {
             {"backup get", "backup get --at 10m --to etcd.db"},
             {"restore plan", "restore plan --at 10m"},
             {"restore plan", "restore plan --key /shop/prices"},
+            {"restore plan", "restore plan --prefix /tenant-a/ --at 10m --exact"},
             {"restore plan", "restore plan etcd.db"},
             {"set-aside purge", "set-aside purge --older-than 7d"},
             {"completion", "completion bash"}},
@@ -113,7 +114,8 @@ Guide guide_to_plugin() {
             {"set-aside purge", "set-aside purge -n db --older-than 7d"},
             {"adopt plan", "adopt plan -n apisix apisix-etcd"},
             {"resize", "resize -n db --storage 20Gi"},
-            {"restore plan", "restore plan s3://backups/prod -n db --kube-namespace shop"}},
+            {"restore plan", "restore plan s3://backups/prod -n db --kube-namespace shop"},
+            {"restore plan", "restore plan -n db --prefix /tenant-a/ --at 10m --exact"}},
         .synonyms = {
             {"start", "resume"}, {"stop", "pause"}, {"logs", "log"}, {"health", "status"},
             {"get", "status"}, {"describe", "status"}, {"doctor", "check"},

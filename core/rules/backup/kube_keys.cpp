@@ -76,6 +76,14 @@ std::string_view kube_namespace_named_by(KubeKey key) {
                                                  : std::string_view();
 }
 
+bool is_kube_heartbeat(KubeKey key) {
+    constexpr std::string_view paths[] = {"masterleases/", "peerserverleases/",
+                                          "leases/kube-system/apiserver-",
+                                          "leases/kube-node-lease/"};
+    return std::ranges::any_of(paths,
+                               [&](std::string_view path) { return key.path.starts_with(path); });
+}
+
 std::string key_of_kube_namespace(std::string_view root, std::string_view name) {
     return std::string(root).append(namespaces_path).append(name);
 }

@@ -51,6 +51,8 @@ std::string kube_root_of_prefix(std::string_view prefix);
 std::string_view kube_namespace_of(KubeKey key);
 // The name of the namespace that the object is; empty: it is another kind of object.
 std::string_view kube_namespace_named_by(KubeKey key);
+// A lease that an API server or a kubelet renews every few seconds, to show that it runs.
+bool is_kube_heartbeat(KubeKey key);
 std::string key_of_kube_namespace(std::string_view root, std::string_view name);
 std::string key_of_kube_volume(std::string_view root, std::string_view name);
 

@@ -25,6 +25,8 @@ std::string_view word_of(LossKind kind) {
             return "lease-times";
         case LossKind::later_changes:
             return "later-changes";
+        case LossKind::all_keys:
+            return "all-keys";
     }
     return {};
 }

@@ -17,11 +17,12 @@ enum class LossKind : std::uint8_t {
     log,             // writes that are only in the log beside a database
     lease_times,     // how long a lease lasts
     later_changes,   // those of a backup that lie behind a damaged or missing object
+    all_keys,        // of a prefix that goes back to a moment at which it was empty
 };
 
-inline constexpr LossKind loss_kinds[] = {LossKind::users,       LossKind::authentication,
-                                          LossKind::v2_keys,     LossKind::log,
-                                          LossKind::lease_times, LossKind::later_changes};
+inline constexpr LossKind loss_kinds[] = {
+    LossKind::users,       LossKind::authentication, LossKind::v2_keys, LossKind::log,
+    LossKind::lease_times, LossKind::later_changes,  LossKind::all_keys};
 
 struct Loss {
     LossKind kind = LossKind::users;

@@ -1,6 +1,7 @@
 #include "core/rules/backup/partial_restore.hpp"
 
 #include <algorithm>
+#include <optional>
 #include <tuple>
 #include <utility>
 
@@ -32,12 +33,12 @@ class PartialRestorePlanner {
     PartialRestorePlanner(const SavedKeys& saved, const CurrentKeys& current,
                           const PartialRestoreOptions& options)
         : saved_(saved), current_(current), options_(options), roots_(saved.roots) {
+        // The control plane may be younger than the saved state.
+        for (const auto& entry : current.keys)
+            roots_.note(entry.first);
         for (const KeyContents* keys : {&saved.selected, &saved.related})
             for (const auto& [key, content] : *keys)
                 if (!content.object.uid.empty()) key_by_uid_[beside(key, content.object.uid)] = key;
-        for (const auto& [key, content] : current.keys)
-            for (const std::string& address : content.object.addresses)
-                key_by_address_[beside(key, address)] = key;
     }
 
     PartialRestorePlan plan() && {
@@ -45,18 +46,28 @@ class PartialRestorePlanner {
         for (const auto& entry : saved_.selected)
             order.push_back(order_of(entry.first));
         std::sort(order.begin(), order.end());
-        for (const WriteOrder& one : order)
-            plan_.steps.emplace(one.key, step_for(one.key));
+        // An exact restore frees the addresses of the Services that it changes. One that is skipped
+        // keeps its addresses after all, which may in turn block another.
+        if (!is_exact()) note_addresses_that_stay();
+        do {
+            decide(order);
+        } while (note_addresses_that_stay());
         for (auto& [key, step] : plan_.steps) {
             if (step.writes()) step.other_key = missing_for(key);
             note_blocking_namespace(key);
         }
+        if (!plan_.blocking_namespace.empty()) return std::move(plan_);
         std::erase_if(order, [&](const WriteOrder& one) { return !is_written(one.key); });
-        if (plan_.blocking_namespace.empty()) pack(order);
+        pack_deletions();
+        pack_writes(order);
         return std::move(plan_);
     }
 
   private:
+    bool is_exact() const { return !options_.exact_prefix.empty(); }
+    bool is_newer(const KeyContent& present) const {
+        return present.modified > options_.planned_at;
+    }
     InRoot beside(std::string_view key, std::string_view name) const {
         return {roots_.split(key).root, name};
     }
@@ -75,6 +86,34 @@ class PartialRestorePlanner {
         return step != plan_.steps.end() && step->second.writes();
     }
 
+    bool is_erased(std::string_view key) const {
+        const auto step = plan_.steps.find(key);
+        return step != plan_.steps.end() && step->second.erases();
+    }
+
+    void decide(const std::vector<WriteOrder>& order) {
+        plan_.steps.clear();
+        for (const WriteOrder& one : order)
+            plan_.steps.emplace(one.key, step_for(one.key));
+        if (!is_exact()) return;
+        for (const auto& [key, present] : current_.keys)
+            if (key.starts_with(options_.exact_prefix) && !saved_.selected.contains(key))
+                plan_.steps.emplace(
+                    key, KeyStep{is_kube_heartbeat(roots_.split(key)) ? KeyAction::skip_heartbeat
+                                 : is_newer(present)                  ? KeyAction::keep_newer
+                                                                      : KeyAction::erase});
+    }
+
+    // False: all of them were known.
+    bool note_addresses_that_stay() {
+        const std::size_t known = key_by_address_.size();
+        for (const auto& [key, present] : current_.keys)
+            for (const std::string& address : present.object.addresses)
+                if (!is_written(key) && !is_erased(key))
+                    key_by_address_.emplace(beside(key, address), key);
+        return key_by_address_.size() > known;
+    }
+
     // Empty: none of its owners is selected.
     std::string_view selected_owner(std::string_view key) const {
         for (const std::string& uid : saved(key).object.owners)
@@ -86,6 +125,16 @@ class PartialRestorePlanner {
 
     WriteOrder order_of(std::string_view key) const {
         WriteOrder order{.family = key, .key = key};
+        // The API server deletes an IPAddress without its Service, and makes a new one for a
+        // Service without it (kubernetes v1.33 ipallocator/controller/repairip.go). So they go
+        // together.
+        if (const std::string& name = saved(key).object.service; !name.empty()) {
+            const std::string its_key =
+                std::string(roots_.split(key).root) + "services/specs/" + name;
+            if (const auto service = saved_.selected.find(its_key);
+                service != saved_.selected.end())
+                order.family = service->first;
+        }
         for (; order.depth < owner_depth_max; ++order.depth) {
             const std::string_view owner = selected_owner(order.family);
             if (owner.empty()) break;
@@ -105,27 +154,47 @@ class PartialRestorePlanner {
         const bool is_undecided = saved_.selected.contains(key) && !plan_.steps.contains(key);
         if (is_undecided || is_written(key)) return false;
         const KeyContent* present = now(key);
-        return present == nullptr ||
+        return present == nullptr || is_erased(key) ||
                (!present->object.uid.empty() && present->object.uid != uid.second);
+    }
+
+    bool has_lease_ended(const KeyContent& content) const {
+        return content.lease != 0 && !current_.leases.contains(content.lease);
+    }
+
+    // nullopt: the key that exists may be replaced.
+    std::optional<KeyAction> reason_to_leave(const KeyContent& content,
+                                             const KeyContent& present) const {
+        const bool has_value = present.value == content.value;
+        if (is_exact()) {
+            // The lease decides when the key ends, so it is a part of the state while it lasts.
+            if (has_value && (present.lease == content.lease || has_lease_ended(content)))
+                return KeyAction::same;
+            return is_newer(present) ? std::optional(KeyAction::keep_newer) : std::nullopt;
+        }
+        if (has_value) return KeyAction::same;
+        const bool is_new = present.created > options_.planned_at;
+        // An interrupted restore has written it, and its controller has updated it since.
+        if (is_new && !content.object.uid.empty() && present.object.uid == content.object.uid)
+            return KeyAction::keep;
+        if (is_new || (options_.overwrite && is_newer(present))) return KeyAction::keep_newer;
+        return options_.overwrite ? std::nullopt : std::optional(KeyAction::keep);
     }
 
     KeyStep step_for(std::string_view key) const {
         const KeyContent& content = saved(key);
         const KubeObject& object = content.object;
         const KeyContent* present = now(key);
-        if (present != nullptr) {
-            if (present->value == content.value) return {KeyAction::same};
-            const bool is_new = present->created > options_.planned_at;
-            // An interrupted restore has written it, and its controller has updated it since.
-            if (is_new && !object.uid.empty() && present->object.uid == object.uid)
-                return {KeyAction::keep};
-            if (is_new || (options_.overwrite && present->modified > options_.planned_at))
-                return {KeyAction::keep_newer};
-            if (!options_.overwrite) return {KeyAction::keep};
-        }
-        if (object.is_terminating) return {KeyAction::skip_terminating};
-        if (content.lease != 0 && !current_.leases.contains(content.lease))
-            return {KeyAction::skip_lease_ended};
+        const auto left = present == nullptr ? std::nullopt : reason_to_leave(content, *present);
+        if (left != KeyAction::same && is_kube_heartbeat(roots_.split(key)))
+            return {KeyAction::skip_heartbeat};
+        if (left) return {*left};
+        // In an exact restore its deletion goes on as it did. Without a terminating namespace, no
+        // one would delete the objects in it.
+        if (object.is_terminating && !is_exact()) return {KeyAction::skip_terminating};
+        if (has_lease_ended(content))
+            return {is_exact() && present != nullptr ? KeyAction::erase_lease_ended
+                                                     : KeyAction::skip_lease_ended};
         if (!object.owners.empty() &&
             std::all_of(object.owners.begin(), object.owners.end(),
                         [&](const auto& uid) { return is_gone(beside(key, uid)); }))
@@ -152,12 +221,57 @@ class PartialRestorePlanner {
     }
 
     void note_blocking_namespace(std::string_view key) {
-        if (!is_namespace(key) && !is_written(key)) return;
+        if (!is_written(key) && (is_exact() || !is_namespace(key))) return;
         const KubeKey place = roots_.split(key);
         const std::string_view name =
             is_namespace(key) ? kube_namespace_named_by(place) : kube_namespace_of(place);
-        const KeyContent* space = now(key_of_kube_namespace(place.root, name));
-        if (space != nullptr && space->object.is_terminating) plan_.blocking_namespace = name;
+        const std::string its_key = key_of_kube_namespace(place.root, name);
+        const KeyContent* space = now(its_key);
+        if (space == nullptr || !space->object.is_terminating) return;
+        // An exact restore takes that deletion back too. Its controllers are stopped, so the
+        // namespace would never be gone.
+        const auto step = plan_.steps.find(its_key);
+        if (is_exact() && step != plan_.steps.end() && step->second.action != KeyAction::keep_newer)
+            return;
+        plan_.blocking_namespace = name;
+    }
+
+    // Each key that is erased, with the length of its longest chain of owners that are erased too.
+    std::map<std::string_view, std::size_t> depths_of_erased() const {
+        std::map<std::string_view, std::size_t> depths;
+        std::map<InRoot, std::string_view> erased_by_uid;
+        for (const auto& [key, present] : current_.keys) {
+            if (!is_erased(key)) continue;
+            depths[key] = 0;
+            if (!present.object.uid.empty()) erased_by_uid[beside(key, present.object.uid)] = key;
+        }
+        for (std::size_t round = 0; round < owner_depth_max && !erased_by_uid.empty(); ++round)
+            for (auto& [key, depth] : depths)
+                for (const std::string& uid : now(key)->object.owners)
+                    if (const auto owner = erased_by_uid.find(beside(key, uid));
+                        owner != erased_by_uid.end())
+                        depth = std::max(depth, depths.at(owner->second) + 1);
+        return depths;
+    }
+
+    void pack_deletions() {
+        // The API server would make an IPAddress again while its Service exists.
+        std::vector<std::tuple<bool, std::ptrdiff_t, std::string_view>> order;
+        for (const auto& [key, depth] : depths_of_erased())
+            order.emplace_back(is_namespace(key) || !now(key)->object.service.empty(),
+                               -static_cast<std::ptrdiff_t>(depth), key);
+        std::sort(order.begin(), order.end());
+        std::size_t bytes = 0;  // of the last transaction
+        for (const auto& [is_last, height, key] : order) {
+            if (plan_.transactions.empty() ||
+                bytes + 2 * key.size() > options_.transaction_bytes_max ||
+                plan_.transactions.back().keys.size() >= options_.transaction_keys_max) {
+                plan_.transactions.push_back({.keys = {}, .erases = true});
+                bytes = 0;
+            }
+            plan_.transactions.back().keys.emplace_back(key);
+            bytes += 2 * key.size();
+        }
     }
 
     // A key is sent twice: in the comparison and in the write.
@@ -165,7 +279,7 @@ class PartialRestorePlanner {
         return 2 * one.key.size() + saved(one.key).value.size();
     }
 
-    void pack(const std::vector<WriteOrder>& order) {
+    void pack_writes(const std::vector<WriteOrder>& order) {
         std::size_t bytes = 0;  // of the last transaction
         for (std::size_t i = 0; i < order.size(); ++i) {
             const auto is_kin = [&](std::size_t other) {

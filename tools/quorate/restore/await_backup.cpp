@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "adapters/backup/deletion.hpp"
+#include "adapters/base/utc_stamp.hpp"
 #include "adapters/revisions/kube_object.hpp"
 #include "tools/cli/failure.hpp"
 #include "tools/quorate/remote/await.hpp"
@@ -48,6 +49,50 @@ std::optional<Revision> newest_revision(const backup::Listed& listed,
                           pieces.empty() ? snapshot.content.revision : pieces.back().last);
     }
     return newest;
+}
+
+Result<void> await_time_in_backup(const Source& source, const ServingMember& member) {
+    if (source.moment.time == Instant{}) return {};
+    const auto store = store::open_store(source.place);
+    if (!store) return {};
+    const Revision served = member.client->status(seconds(10)).revision;
+    std::optional<backup::Point> too_old;
+    Polling(backup_delay_max, seconds(1)).until([&] {
+        too_old.reset();
+        const auto listed = backup::list_snapshots(**store);
+        const auto point = listed ? agent::find_in_store(**store, *listed, source)
+                                  : tl::unexpected(listed.error());
+        if (!point || point->complete_at >= source.moment.time || point->revision == served)
+            return true;
+        const auto is_own = [&](const backup::Origin& of) {
+            return of.lineage == member.origin.lineage && of.epoch == member.origin.epoch;
+        };
+        if (is_own(point->snapshot.origin) && newest_revision(*listed, is_own) == point->revision)
+            too_old = *point;
+        return !too_old;
+    });
+    if (!too_old) return {};
+    return bad_input("ends at " + utc_text(too_old->complete_at) +
+                         ", before the time of --at, and the cluster was written to since; "
+                         "to go back to that state, give --revision " +
+                         std::to_string(too_old->revision.value) + " instead of the time",
+                     source.place);
+}
+
+bool await_revision_in_backup(const std::string& place, const ServingMember& member,
+                              Revision revision) {
+    const auto store = store::open_store(place);
+    if (!store) return false;
+    Polling(backup_delay_max, seconds(1)).until([&] {
+        const auto stored = stored_revision(**store, member.origin);
+        return !stored || *stored >= revision;
+    });
+    const auto listed = backup::list_snapshots(**store);
+    if (!listed) return false;
+    const auto point = backup::find_point(**store, *listed, {.revision = revision}, {}, {},
+                                          {backup_owner(member)});
+    return point && point->snapshot.origin.lineage == member.origin.lineage &&
+           point->snapshot.origin.epoch == member.origin.epoch;
 }
 
 void await_deletion_in_backup(Source& source, const ServingMember& member) {

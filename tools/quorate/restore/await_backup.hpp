@@ -15,6 +15,15 @@ namespace quorate::cli {
 // `source` becomes the store's newest state. Prints a warning whenever the store stays behind.
 void await_deletion_in_backup(Source& source, const ServingMember& member);
 
+// If `source` asks for a time, waits until its store shows the state at that time. Refused: the
+// backup of the member's cluster ends before it, and the cluster has gone on.
+Result<void> await_time_in_backup(const Source& source, const ServingMember& member);
+
+// Waits until the store at `place` can bring back this revision of the member's cluster. False: it
+// does not, or cannot be read.
+bool await_revision_in_backup(const std::string& place, const ServingMember& member,
+                              Revision revision);
+
 // Of the snapshots whose origin counts, with the changes after them. nullopt: there is none.
 std::optional<Revision> newest_revision(const backup::Listed& listed,
                                         const std::function<bool(const backup::Origin&)>& counts);

@@ -16,6 +16,7 @@
 #include "adapters/revisions/kube_roots.hpp"
 #include "adapters/revisions/partial_restore.hpp"
 #include "tools/cli/printable.hpp"
+#include "tools/quorate/accept_loss.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/agents.hpp"
 #include "tools/quorate/restore/await_backup.hpp"
@@ -69,12 +70,18 @@ KeyStepWords words_of_step(const KeyStep& step) {
             return {"create", lacks};
         case KeyAction::overwrite:
             return {"overwrite", lacks};
+        case KeyAction::erase:
+            return {"delete"};
+        case KeyAction::erase_lease_ended:
+            return {"delete", "the lease of its saved value has ended"};
         case KeyAction::same:
             return {"same"};
         case KeyAction::keep:
             return {"keep", "exists with another value"};
         case KeyAction::keep_newer:
             return {"keep", "was written after the plan was made"};
+        case KeyAction::skip_heartbeat:
+            return {"skip", "an API server or a kubelet renews it"};
         case KeyAction::skip_lease_ended:
             return {"skip", "its lease has ended"};
         case KeyAction::skip_terminating:
@@ -90,6 +97,17 @@ KeyStepWords words_of_step(const KeyStep& step) {
 std::size_t count_of(const PartialRestorePlan& keys, KeyAction action) {
     return static_cast<std::size_t>(std::ranges::count_if(
         keys.steps, [&](const auto& entry) { return entry.second.action == action; }));
+}
+
+// "delete 1 key and restore 2 keys", with the verbs in the form that the sentence needs.
+std::string render_totals(const PartialRestorePlan& keys, const std::string& restore,
+                          const std::string& erase) {
+    const std::size_t writes =
+        count_of(keys, KeyAction::create) + count_of(keys, KeyAction::overwrite);
+    const std::size_t deletions =
+        count_of(keys, KeyAction::erase) + count_of(keys, KeyAction::erase_lease_ended);
+    return (deletions == 0 ? "" : erase + " " + render_keys(deletions) + " and ") + restore + " " +
+           render_keys(writes);
 }
 
 std::string render_key_steps(const PartialRestorePlan& keys) {
@@ -195,6 +213,50 @@ Result<FetchedKeys> fetch_keys(const PartialRestoreArguments& arguments, const S
     return FetchedKeys{std::move(preview), std::move(saved)};
 }
 
+PartialRestoreOptions options_of(const PartialRestoreArguments& arguments, Revision planned_at) {
+    return {arguments.overwrite, planned_at, arguments.exact ? arguments.selection->name : ""};
+}
+
+// An exact restore deletes what the saved state lacks, so a state that may be incomplete needs
+// consent. It restores no users, and a lease that lasts keeps its time.
+Result<void> check_consent_to_deletions(const PartialRestoreArguments& arguments,
+                                        const FetchedKeys& fetched) {
+    if (!arguments.exact) return {};
+    std::vector<Loss> losses = fetched.preview.losses;
+    std::erase_if(losses, [](const Loss& loss) {
+        return loss.kind != LossKind::later_changes && loss.kind != LossKind::log;
+    });
+    const RestorePlan& plan = fetched.preview.plan;
+    if (fetched.saved.selected.empty())
+        losses.push_back(
+            {LossKind::all_keys, "has no key for " + selection_text(arguments) +
+                                     ", so --exact would delete all that are there now"});
+    return check_consent(losses, plan.source.accepted_losses, plan.name);
+}
+
+std::vector<std::string> changed_kube_roots(const PartialRestorePlan& plan, KubeRoots roots) {
+    for (const auto& entry : plan.steps)
+        roots.note(entry.first);
+    std::set<std::string_view> changed;
+    for (const auto& [key, step] : plan.steps)
+        if (step.writes() || step.erases()) changed.insert(roots.split(key).root);
+    changed.erase("");
+    return {changed.begin(), changed.end()};
+}
+
+std::string render_exact_advice(const PartialRestorePreview& preview) {
+    const auto& roots = preview.kube_roots;
+    const std::string whose = roots.size() == 1
+                                  ? "the control plane under " + escaped_key(roots.front())
+                                  : "these " + std::to_string(roots.size()) + " control planes";
+    return (roots.empty() ? std::string("Stop the clients that write under this prefix")
+                          : "Stop the controllers and the scheduler of " + whose) +
+           " before you apply this, and start them afterwards. A key that is written after this "
+           "plan is kept.\nOnly a backup of revision " +
+           std::to_string(preview.planned_at.value) +
+           " can undo this. If no continuous backup runs, first take a snapshot.\n";
+}
+
 tl::unexpected<Failure> fail_in_cluster(const Failure& failure, const std::string& next_step) {
     return from_cluster(Failure{failure.kind, text_of(failure) + "; " + next_step, ""});
 }
@@ -229,6 +291,9 @@ void add_partial_restore_options(const Verb& verb, PartialRestoreArguments& argu
         .excludes({"--key", "--prefix"});
     verb.add_flag("--overwrite", arguments.overwrite,
                   "with one of these three: also replace keys that exist with another value");
+    verb.add_flag("--exact", arguments.exact,
+                  "with --prefix and a moment: all its keys become as they were; overwrites keys, "
+                  "and deletes later ones");
     verb.add_option(
         "--kube-prefix",
         [&arguments](const std::string& prefix) { arguments.kube_prefix = prefix; },
@@ -240,6 +305,13 @@ Result<void> check_partial_restore_options(const PartialRestoreArguments& argume
     const auto& selection = arguments.selection;
     if (!selection && arguments.overwrite)
         return refused("needs --key, --prefix or --kube-namespace", "--overwrite");
+    if (arguments.exact && (!selection || selection->kind != KeySelection::Kind::prefix))
+        return refused("needs --prefix, such as --prefix /tenant-a/", "--exact");
+    if (arguments.exact && !selection->name.ends_with('/'))
+        return refused(
+            "needs a --prefix that ends with a slash, so that /t1 does not also delete keys of "
+            "/t10",
+            "--exact");
     if (const auto& prefix = arguments.kube_prefix) {
         if (!selection || selection->kind != KeySelection::Kind::kube_namespace)
             return refused("needs --kube-namespace", "--kube-prefix");
@@ -261,7 +333,8 @@ Result<void> check_partial_restore_options(const PartialRestoreArguments& argume
 
 std::string partial_restore_options(const PartialRestoreArguments& arguments) {
     if (!arguments.selection) return {};
-    return " " + selection_text(arguments) + (arguments.overwrite ? " --overwrite" : "");
+    return " " + selection_text(arguments) + (arguments.overwrite ? " --overwrite" : "") +
+           (arguments.exact ? " --exact" : "");
 }
 
 Result<PartialRestorePreview> preview_partial_restore(const PartialRestoreArguments& arguments,
@@ -271,16 +344,22 @@ Result<PartialRestorePreview> preview_partial_restore(const PartialRestoreArgume
     source.asker = backup_owner(member);
     source.workplace = folder;
     if (source.moment == backup::Moment{} && source.name.empty() && has_history(source)) {
+        if (arguments.exact)
+            return bad_input("needs a moment: add --at, --revision, --snapshot or --before-delete",
+                             "--exact");
         backup::Moment deletion{.deleted_key = selection.name, .deleted_kind = selection.kind};
         if (selection.kind == KeySelection::Kind::kube_namespace)
             deletion.kube_root = QUORATE_TRY(newest_kube_root(arguments, source, folder));
         source.moment = deletion;
     }
     await_deletion_in_backup(source, member);
+    // An older state would also delete the keys that were made between it and that time.
+    if (arguments.exact) QUORATE_TRY(await_time_in_backup(source, member));
     QUORATE_TRY(as_input(check_source(source, warn)));
     const auto fetched = QUORATE_TRY(fetch_keys(arguments, source, folder));
     const auto& [whole, saved] = fetched;
-    if (saved.selected.empty())
+    QUORATE_TRY(check_consent_to_deletions(arguments, fetched));
+    if (saved.selected.empty() && !arguments.exact)
         return bad_input(whole.plan.name + ": has no key for " + selection_text(arguments) +
                          "; check the name, or choose another moment");
     // Consent covers the values that are read next, and no later write.
@@ -288,10 +367,12 @@ Result<PartialRestorePreview> preview_partial_restore(const PartialRestoreArgume
     if (planned_at == Revision{})
         return failure_of(FailureCause::unreachable,
                           member.origin.member + " does not answer; try again");
-    const auto current = revisions::read_current_keys(*member.client, saved);
+    const PartialRestoreOptions options = options_of(arguments, planned_at);
+    const auto current = revisions::read_current_keys(*member.client, saved, options.exact_prefix);
     if (!current) return fail_in_cluster(current.error(), "nothing was changed");
-    PartialRestorePreview preview{arguments, whole.plan, whole.at, whole.other, {}};
-    preview.keys = plan_partial_restore(saved, *current, {arguments.overwrite, planned_at});
+    PartialRestorePreview preview{arguments, whole.plan, whole.at, whole.other, {}, planned_at};
+    preview.keys = plan_partial_restore(saved, *current, options);
+    preview.kube_roots = changed_kube_roots(preview.keys, saved.roots);
     if (!preview.keys.blocking_namespace.empty())
         return fail_while_terminating(preview.keys.blocking_namespace);
     if (!preview.keys.transactions.empty())
@@ -301,9 +382,10 @@ Result<PartialRestorePreview> preview_partial_restore(const PartialRestoreArgume
     return preview;
 }
 
-Result<void> apply_partial_restore(const PartialRestoreArguments& arguments, const Source& source,
-                                   const std::string& token, const ServingMember& member,
-                                   const fs::path& folder) {
+Result<PartialRestoreOutcome> apply_partial_restore(const PartialRestoreArguments& arguments,
+                                                    const Source& source, const std::string& token,
+                                                    const ServingMember& member,
+                                                    const fs::path& folder) {
     const auto fetched = QUORATE_TRY(fetch_keys(arguments, source, folder));
     const Revision planned_at = revision_in_token(token);
     if (token != partial_token(arguments, fetched.saved, member.origin, planned_at))
@@ -311,43 +393,50 @@ Result<void> apply_partial_restore(const PartialRestoreArguments& arguments, con
             FailureCause::refusal,
             "the plan id does not match these options, the saved keys and the current "
             "cluster; plan the restore again");
+    QUORATE_TRY(check_consent_to_deletions(arguments, fetched));
     const auto done =
-        revisions::restore_keys(*member.client, fetched.saved, {arguments.overwrite, planned_at});
+        revisions::restore_keys(*member.client, fetched.saved, options_of(arguments, planned_at));
     if (!done)
         return fail_in_cluster(done.error(),
-                               "some keys may have been restored; repeat this command to finish");
+                               "some keys may have been changed; repeat this command to finish");
     if (!done->blocking_namespace.empty()) return fail_while_terminating(done->blocking_namespace);
-    const std::size_t overwritten = count_of(*done, KeyAction::overwrite);
-    std::cout << render_key_steps(*done) << "restored "
-              << render_keys(count_of(*done, KeyAction::create) + overwritten) << " from "
+    std::cout << render_key_steps(*done) << render_totals(*done, "restored", "deleted") << " from "
               << fetched.preview.plan.name << "\n";
-    if (overwritten > 0)
+    if (!arguments.exact && count_of(*done, KeyAction::overwrite) > 0)
         std::cout << "the overwritten values are those of revision " << planned_at.value << "\n";
     std::cout << std::flush;
-    const std::size_t newer = count_of(*done, KeyAction::keep_newer);
-    if (newer == 0) return {};
-    return failure_of(FailureCause::refusal,
-                      "kept " + render_keys(newer) +
-                          " that a client wrote after the plan was made; to replace what "
-                          "it wrote, plan again with --overwrite");
+    return PartialRestoreOutcome{planned_at, count_of(*done, KeyAction::keep_newer)};
+}
+
+Result<void> check_is_complete(const PartialRestoreArguments& arguments,
+                               const PartialRestoreOutcome& outcome) {
+    if (outcome.kept_keys == 0) return {};
+    return failure_of(
+        FailureCause::refusal,
+        "kept " + render_keys(outcome.kept_keys) +
+            " that a client wrote after the plan was made; to replace what it wrote, " +
+            (arguments.exact ? "stop it and plan again" : "plan again with --overwrite"));
 }
 
 std::string render(const PartialRestorePreview& preview, const std::string& apply) {
     const PartialRestorePlan& keys = preview.keys;
-    const std::size_t writes =
-        count_of(keys, KeyAction::create) + count_of(keys, KeyAction::overwrite);
-    std::string text = "will restore " + render_keys(writes) + " from " + preview.plan.name +
+    std::string text = "will " + render_totals(keys, "restore", "delete") + " from " +
+                       preview.plan.name +
                        (preview.at == Instant{} ? "" : ", as of " + utc_text(preview.at)) + "\n" +
                        render_key_steps(keys);
     if (!preview.other.value.empty())
         text += "These keys are from another cluster, " + preview.other.value + ".\n";
     const bool keeps_some = count_of(keys, KeyAction::keep) > 0 && !preview.arguments.overwrite;
     if (keeps_some) text += "To replace the keys that are kept, plan again with --overwrite.\n";
-    if (writes == 0) return keeps_some ? text : text + "There is nothing to restore.\n";
+    if (keys.transactions.empty() && count_of(keys, KeyAction::keep_newer) > 0)
+        return text + "A client is writing the keys that are kept; stop it, and plan again.\n";
+    if (keys.transactions.empty())
+        return keeps_some ? text : text + "There is nothing to restore.\n";
     if (preview.opaque_values > 0)
         text += "Encrypted at rest: " + render_keys(preview.opaque_values) +
                 ". The API server needs the encryption key of that time, and Quorate cannot see "
                 "the owners of these objects.\n";
+    if (preview.arguments.exact) text += render_exact_advice(preview);
     return text +
            "The cluster keeps running, and no other key changes.\nTo restore them: " + apply + "\n";
 }
@@ -378,7 +467,8 @@ bool is_partial_restore(const RestorePlan& plan) {
 Result<void> write_selection(const machine::Layout& layout,
                              const PartialRestoreArguments& arguments) {
     nlohmann::json json = {{selection_option(arguments.selection->kind), arguments.selection->name},
-                           {"--overwrite", arguments.overwrite}};
+                           {"--overwrite", arguments.overwrite},
+                           {"--exact", arguments.exact}};
     if (arguments.kube_prefix) json["--kube-prefix"] = *arguments.kube_prefix;
     return replace_file(selection_file(layout), json_lines(json) + "\n");
 }
@@ -393,6 +483,7 @@ Result<PartialRestoreArguments> read_selection(const machine::Layout& layout) {
             json["--overwrite"] == true};
         if (json["--kube-prefix"].is_string())
             arguments.kube_prefix = json["--kube-prefix"].get<std::string>();
+        arguments.exact = json["--exact"] == true;
         if (check_partial_restore_options(arguments)) return arguments;
     }
     return refused("is missing or damaged; run quorate restore plan", selection_file(layout));

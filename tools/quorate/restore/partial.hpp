@@ -5,6 +5,7 @@
 #include <nlohmann/json_fwd.hpp>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "core/rules/backup/partial_restore.hpp"
 #include "tools/cli/command_line.hpp"
@@ -18,6 +19,7 @@ struct PartialRestoreArguments {
     std::optional<KeySelection> selection;  // nullopt: the whole cluster is restored
     bool overwrite = false;
     std::optional<std::string> kube_prefix = {};  // nullopt: the only one that the backup has
+    bool exact = false;  // the prefix becomes as it was, so later keys are deleted
 };
 
 // --key, --prefix, --kube-namespace, and the options that go with them.
@@ -35,7 +37,9 @@ struct PartialRestorePreview {
     Instant at;     // of the saved state, since the Unix epoch; 0: not known
     Lineage other;  // the cluster that it was saved from, if that is not this one
     PartialRestorePlan keys;
-    std::size_t opaque_values = 0;  // encrypted at rest
+    Revision planned_at = {};
+    std::vector<std::string> kube_roots = {};  // of the control planes whose keys change
+    std::size_t opaque_values = 0;             // encrypted at rest
 };
 
 // `folder`: has room for one database.
@@ -44,10 +48,19 @@ struct PartialRestorePreview {
 Result<PartialRestorePreview> preview_partial_restore(const PartialRestoreArguments& arguments,
                                                       Source source, const ServingMember& member,
                                                       const std::filesystem::path& folder);
-// `source` and `token`: those of the preview. Prints what was written.
-Result<void> apply_partial_restore(const PartialRestoreArguments& arguments, const Source& source,
-                                   const std::string& token, const ServingMember& member,
-                                   const std::filesystem::path& folder);
+
+struct PartialRestoreOutcome {
+    Revision planned_at;        // the state that undoes it
+    std::size_t kept_keys = 0;  // that a client wrote after the plan was made
+};
+// `source` and `token`: those of the preview. Prints what was changed.
+Result<PartialRestoreOutcome> apply_partial_restore(const PartialRestoreArguments& arguments,
+                                                    const Source& source, const std::string& token,
+                                                    const ServingMember& member,
+                                                    const std::filesystem::path& folder);
+// Refused: keys were kept that the plan was to change.
+Result<void> check_is_complete(const PartialRestoreArguments& arguments,
+                               const PartialRestoreOutcome& outcome);
 
 // `apply`: the command that carries out the plan.
 std::string render(const PartialRestorePreview& preview, const std::string& apply);

@@ -9,6 +9,7 @@
 #include "adapters/base/files.hpp"
 #include "adapters/base/scratch.hpp"
 #include "tools/cli/duration.hpp"
+#include "tools/cli/printable.hpp"
 #include "tools/quorate/accept_loss.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/remote/last_words.hpp"
@@ -200,7 +201,36 @@ class RestoreCommand {
         const LastWords words("interrupted; some keys may be restored, so run the command again");
         const auto member = QUORATE_TRY(from_cluster(target_.member(MemberChoice::leader)));
         QUORATE_TRY(make_scratch());
-        return apply_partial_restore(partial, source, arguments_.token, member, scratch_->path());
+        const auto outcome = QUORATE_TRY(
+            apply_partial_restore(partial, source, arguments_.token, member, scratch_->path()));
+        if (partial.exact) print_undo(partial, source, member, outcome.planned_at);
+        return check_is_complete(partial, outcome);
+    }
+
+    // Names a store only after it has seen the revision there.
+    void print_undo(const PartialRestoreArguments& partial, const Source& source,
+                    const ServingMember& member, Revision before) const {
+        const std::string revision = std::to_string(before.value);
+        const auto print_for = [&](const std::string& place) {
+            if (!await_revision_in_backup(place, member, before)) return false;
+            const std::string& key = source.private_key;
+            std::cout << "To undo it: "
+                      << target_.command("restore plan " + as_word(place),
+                                         partial_restore_options(partial) + " --revision " +
+                                             revision +
+                                             (key.empty() || place != source.place
+                                                  ? ""
+                                                  : " --identity " + as_word(key)))
+                      << std::endl;
+            return true;
+        };
+        if (print_for(source.place)) return;
+        const auto own = arguments_.locator->own_store();
+        const auto reached = own ? restores_.reach({*own, {}}) : tl::unexpected(own.error());
+        if (reached && reached->place != source.place && print_for(reached->place)) return;
+        warn("the state before this restore is that of revision " + revision +
+             ", which was not found in a backup; to undo it, use --exact with a snapshot from "
+             "before");
     }
 
     const RestoreArguments& arguments_;

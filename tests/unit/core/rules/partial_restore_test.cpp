@@ -198,5 +198,58 @@ TEST_F(PartialRestore, WritesObjectsThatOwnEachOther) {
     EXPECT_EQ(order(), "a b ");
 }
 
+TEST_F(PartialRestore, WritesAnIpAddressTogetherWithItsService) {
+    save("/registry/ipaddresses/10.0.0.7").service = "prod/a";
+    save("/registry/pods/prod/a");
+    save("/registry/services/specs/prod/a");
+    options.transaction_keys_max = 2;
+    EXPECT_EQ(
+        order(),
+        "/registry/pods/prod/a | /registry/ipaddresses/10.0.0.7 /registry/services/specs/prod/a ");
+}
+
+TEST_F(PartialRestore, LeavesTheLeasesOfRunningProgramsAlone) {
+    options.exact_prefix = "/registry/";
+    save("/registry/masterleases/old");
+    exists("/registry/masterleases/new");
+    for (const char* key :
+         {"/registry/leases/kube-system/apiserver-a", "/registry/leases/kube-node-lease/a"}) {
+        save(key);
+        exists(key, 5, 11);
+        EXPECT_EQ(action(key), KeyAction::skip_heartbeat);
+    }
+    EXPECT_EQ(order(), "");
+}
+
+struct PartialRestoreThatIsExact : PartialRestore {
+    PartialRestoreThatIsExact() { options.exact_prefix = "/registry/"; }
+};
+
+TEST_F(PartialRestoreThatIsExact, DeletesANamespaceAfterItsObjectsAndBeforeAnyWrite) {
+    save("/registry/a");
+    exists("/registry/namespaces/later");
+    exists("/registry/secrets/later/a");
+    EXPECT_EQ(order(), "/registry/secrets/later/a /registry/namespaces/later | /registry/a ");
+}
+
+TEST_F(PartialRestoreThatIsExact, TakesBackTheDeletionOfANamespaceThatIsStillTerminating) {
+    save("/registry/namespaces/prod");
+    save("/registry/secrets/prod/a");
+    exists("/registry/namespaces/prod").is_terminating = true;
+    EXPECT_EQ(order(), "/registry/secrets/prod/a ... /registry/namespaces/prod ");
+    exists("/registry/namespaces/prod", 5, 11).is_terminating = true;
+    EXPECT_EQ(plan().blocking_namespace, "prod") << "its deletion began after the plan";
+}
+
+TEST_F(PartialRestoreThatIsExact, FreesNoAddressOfAServiceThatStays) {
+    save("/registry/a").addresses = {"1"};
+    exists("/registry/b").addresses = {"1"};
+    save("/registry/b").addresses = {"2"};
+    EXPECT_EQ(action("/registry/a"), KeyAction::create);
+    exists("/registry/later", 11, 11).addresses = {"2"};
+    EXPECT_EQ(action("/registry/b"), KeyAction::skip_address_taken);
+    EXPECT_EQ(action("/registry/a"), KeyAction::skip_address_taken);
+}
+
 }  // namespace
 }  // namespace quorate
