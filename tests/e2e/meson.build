@@ -78,6 +78,11 @@ foreach name, cases : {'partial-restore': '-Long*', 'partial-restore-long': 'Lon
     timeout: 900)
 endforeach
 
+# Several control planes in one cluster. It needs Kubernetes.
+test('e2e-tenants', executable('tenants', 'tenants_test.cpp',
+    include_directories: root, link_with: e2e_support, dependencies: [gtest_main_light, json, threads]),
+  suite: ['e2e', 'long'], env: {'QUORATE_E2E_ETCD': '3.6', 'QUORATE_BINARY': quorate.full_path()}, depends: quorate, timeout: 1800)
+
 # What takes long, and is proven in other ways as well.
 foreach name, cases : {'long': 'Long*:-Long/Migration*', 'migration-faults': 'Long/Migration*'}
   test('e2e-' + name, e2e_tests,
