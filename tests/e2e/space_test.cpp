@@ -108,17 +108,31 @@ TEST_F(Space, HistoryIsCompactedBeforeItFillsTheQuota) {
     EXPECT_TRUE(status_says("compacted by Quorate"));
 }
 
-TEST_F(Space, AForecastNamesThePrefixThatGrows) {
-    form({.replicas = 1, .set = {"quota=32MiB", "compaction=off"}});
-    for (int mib = 2; mib <= 14; mib += 2) {
-        const Revision last = cluster().put(key(mib), std::string(value_bytes, 'x'));
-        cluster().serving_client()->compact(last, seconds(10));
-        cluster().put(key(mib + 1), std::string(value_bytes, 'x'));
-        cluster().await("a probe since the compaction",
-                        [&] { return cluster().member(0)["db_size_in_use_bytes"] >= mib << 20; });
+struct Forecast : Space {
+    void grow(const std::string& prefix) {
+        for (int mib = 2; mib <= 14; mib += 2) {
+            const Revision last = cluster().put(prefix + key(mib), std::string(value_bytes, 'x'));
+            cluster().serving_client()->compact(last, seconds(10));
+            cluster().put(prefix + key(mib + 1), std::string(value_bytes, 'x'));
+            cluster().await("a probe since the compaction", [&] {
+                return cluster().member(0)["db_size_in_use_bytes"] >= mib << 20;
+            });
+        }
+        cluster().put(prefix + key(0), std::string(value_bytes, 'x'));
     }
-    cluster().put(key(0), std::string(value_bytes, 'x'));
+};
+
+TEST_F(Forecast, NamesThePrefixThatGrows) {
+    form({.replicas = 1, .set = {"quota=32MiB", "compaction=off"}});
+    grow("");
     cluster().await("a forecast", [&] { return status_says("the newest keys are in wanted/"); });
+}
+
+TEST_F(Forecast, NamesTheControlPlaneThatGrows) {
+    form({.replicas = 1, .set = {"quota=32MiB", "compaction=off"}});
+    cluster().put("/all/t1/namespaces/kube-system", "");
+    grow("/all/t1/");
+    cluster().await("a forecast", [&] { return status_says("the newest keys are in /all/t1/ "); });
 }
 
 TEST_F(Space, AQuotaThatDoesNotFitTheDiskIsRefused) {
