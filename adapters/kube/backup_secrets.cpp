@@ -22,12 +22,12 @@ std::map<std::string, std::string> decoded_data(const Json& secret) {
 }  // namespace
 
 Result<void> ensure_backup_key(const Client& client, const Names& names,
-                               const std::filesystem::path& file, MissingKey missing,
-                               Span deadline) {
+                               const std::filesystem::path& file, MissingKey missing, Span deadline,
+                               ObjectCache* cache) {
     const Resource resource{"v1", "secrets", names.space, names.statefulset + "-backup-key"};
     // A file that is damaged is replaced like a missing one.
     const pki::SigningKey own = pki::read_signing_key(file).value_or(pki::SigningKey());
-    auto answer = client.get(resource, Read::quorum, deadline);
+    auto answer = read_through(cache, client, resource, deadline);
     if (answer && answer->status == 404) {
         if (own.pem.empty() && missing == MissingKey::leave) return {};
         const auto key =
@@ -45,10 +45,10 @@ Result<void> ensure_backup_key(const Client& client, const Names& names,
     return shared.pem == own.pem ? Result<void>() : replace_file(file, shared.pem);
 }
 
-Result<std::map<std::string, std::string>> read_secret(const Client& client, const Names& names,
+Result<std::map<std::string, std::string>> read_secret(ObjectCache& cache, const Names& names,
                                                        const std::string& name, Span deadline) {
     const Resource resource{"v1", "secrets", names.space, name};
-    const auto answer = QUORATE_TRY(client.get(resource, Read::quorum, deadline));
+    const auto answer = QUORATE_TRY(cache.get(resource, deadline));
     if (answer.status == 404)
         return refused("does not exist; create it, or correct quorate.backup.credentials",
                        to_text(resource));

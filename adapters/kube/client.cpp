@@ -21,6 +21,10 @@ namespace {
 constexpr std::size_t answer_bytes_max = std::size_t{8} << 20;
 constexpr long connect_ms_max = 3'000;
 constexpr curl_off_t retry_after_s_max = 300;  // a header may name a date that is far away
+// A watch is silent for minutes. With Linux's nine probes, the kernel notices within a minute that
+// its server is gone.
+constexpr long keepalive_idle_s = 30;
+constexpr long keepalive_interval_s = 3;
 
 struct Closed {
     void operator()(CURL* handle) const { curl_easy_cleanup(handle); }
@@ -86,7 +90,25 @@ std::size_t split(char* data, std::size_t size, std::size_t count, void* to) {
 }
 
 int look_for_stop(void* stop, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
-    return static_cast<const std::atomic<bool>*>(stop)->load() ? 1 : 0;
+    return static_cast<const std::stop_token*>(stop)->stop_requested() ? 1 : 0;
+}
+
+// As curl_easy_perform, but `stop` ends it at once: an agent has several watches to end before it
+// exits. The connection is a new one, and is closed at the end.
+CURLcode perform_until(CURL* handle, const std::stop_token& stop) {
+    const std::unique_ptr<CURLM, decltype(&curl_multi_cleanup)> multi(curl_multi_init(),
+                                                                      curl_multi_cleanup);
+    if (!multi || curl_multi_add_handle(multi.get(), handle) != CURLM_OK) return CURLE_FAILED_INIT;
+    const std::stop_callback wake(stop, [&multi] { curl_multi_wakeup(multi.get()); });
+    int running = 0;
+    while (!stop.stop_requested() && curl_multi_perform(multi.get(), &running) == CURLM_OK &&
+           running > 0)
+        if (curl_multi_poll(multi.get(), nullptr, 0, 1'000, nullptr) != CURLM_OK) break;
+    int left = 0;
+    const CURLMsg* done = curl_multi_info_read(multi.get(), &left);
+    const CURLcode code = done != nullptr ? done->data.result : CURLE_ABORTED_BY_CALLBACK;
+    curl_multi_remove_handle(multi.get(), handle);
+    return code;
 }
 
 // Whether the request may have reached the server. Without a connection it did not.
@@ -165,6 +187,7 @@ struct Client::Connections {
         std::string body = {};
         Span deadline;
         const char* content = "application/json";  // of the body
+        std::stop_token stop = {};
     };
 
     // Sets what is the same for all calls. Fails when the token cannot be read.
@@ -191,6 +214,8 @@ struct Client::Connections {
                          "*");  // ignores the proxy settings of a pod's image
         curl_easy_setopt(handle, CURLOPT_PROTOCOLS_STR, "https,http");
         curl_easy_setopt(handle, CURLOPT_TCP_KEEPALIVE, 1L);
+        curl_easy_setopt(handle, CURLOPT_TCP_KEEPIDLE, keepalive_idle_s);
+        curl_easy_setopt(handle, CURLOPT_TCP_KEEPINTVL, keepalive_interval_s);
         curl_easy_setopt(handle, CURLOPT_USERAGENT, "quorate");
         curl_easy_setopt(handle, CURLOPT_CAINFO, access.ca.c_str());
         if (!access.certificate.empty()) {
@@ -231,6 +256,7 @@ struct Client::Connections {
             const Instant again = clock::since_boot() + (answer ? answer->retry_after : Span{});
             if (!answer || answer->status != 429 || answer->retry_after == Span{} || again >= until)
                 return answer;
+            if (call.stop.stop_requested()) return answer;
             const std::chrono::microseconds asked_for(answer->retry_after.us);
             std::this_thread::sleep_for(asked_for);  // the server asked for this pause
             call.deadline = until - again;
@@ -244,6 +270,9 @@ struct Client::Connections {
         std::string text;
         curl_easy_setopt(handle.get(), CURLOPT_WRITEFUNCTION, keep);
         curl_easy_setopt(handle.get(), CURLOPT_WRITEDATA, &text);
+        curl_easy_setopt(handle.get(), CURLOPT_NOPROGRESS, 0L);
+        curl_easy_setopt(handle.get(), CURLOPT_XFERINFOFUNCTION, look_for_stop);
+        curl_easy_setopt(handle.get(), CURLOPT_XFERINFODATA, &call.stop);
         const CURLcode code = curl_easy_perform(handle.get());
         auto answer = ended(handle.get(), code, call, error, text);
         // A connection that hangs is not used again.
@@ -271,8 +300,10 @@ Result<Answer> Client::get(const Resource& resource, Read read, Span deadline) c
     return connections_->call({"GET", path_of(resource, false) + query, {}, deadline});
 }
 
-Result<Answer> Client::list(const Resource& resource, Span deadline) const {
-    return connections_->call({"GET", path_of(resource, true) + selecting(resource), {}, deadline});
+Result<Answer> Client::list(const Resource& resource, Span deadline, std::stop_token stop) const {
+    return connections_->call({.path = path_of(resource, true) + selecting(resource),
+                               .deadline = deadline,
+                               .stop = std::move(stop)});
 }
 
 Result<Answer> Client::create(const Resource& resource, const Json& object, Span deadline) const {
@@ -320,14 +351,14 @@ std::optional<Event> event_of(const std::string& type) {
 }  // namespace
 
 Result<Answer> Client::watch(const Resource& resource, const std::string& resource_version,
-                             Span length, const std::atomic<bool>& stop,
+                             Span length, const std::stop_token& stop,
                              const std::function<void(Event, const Json&)>& on_change) const {
     Connections::Call call;
     call.path = path_of(resource, true) + selecting(resource) +
                 "&watch=1&allowWatchBookmarks=true&resourceVersion=" + resource_version +
                 "&timeoutSeconds=" + std::to_string(length.us / 1'000'000);
     call.deadline = length + seconds(10);
-    Handle handle = connections_->take();
+    const Handle handle(curl_easy_init());
     char error[CURL_ERROR_SIZE] = "";
     auto headers = QUORATE_TRY(connections_->prepare(handle.get(), call, error));
 
@@ -348,16 +379,11 @@ Result<Answer> Client::watch(const Resource& resource, const std::string& resour
                 }};
     curl_easy_setopt(handle.get(), CURLOPT_WRITEFUNCTION, split);
     curl_easy_setopt(handle.get(), CURLOPT_WRITEDATA, &lines);
-    curl_easy_setopt(handle.get(), CURLOPT_NOPROGRESS, 0L);
-    curl_easy_setopt(handle.get(), CURLOPT_XFERINFOFUNCTION, look_for_stop);
-    curl_easy_setopt(handle.get(), CURLOPT_XFERINFODATA, const_cast<std::atomic<bool>*>(&stop));
-    const CURLcode code = curl_easy_perform(handle.get());
-    if (stop) return Answer{200, {}, {}};
+    const CURLcode code = perform_until(handle.get(), stop);
+    if (stop.stop_requested()) return Answer{200, {}, {}};
     if (!lines.rest.empty() && !refusal) lines.on_line(lines.rest);
     if (refusal) return std::move(*refusal);
-    auto answer = connections_->ended(handle.get(), code, call, error, "{}");
-    if (code == CURLE_OK) connections_->give_back(std::move(handle));
-    return answer;
+    return connections_->ended(handle.get(), code, call, error, "{}");
 }
 
 }  // namespace quorate::kube

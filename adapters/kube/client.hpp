@@ -7,10 +7,10 @@
 // so the call is repeated after the pause when the deadline allows it.
 #pragma once
 
-#include <atomic>
 #include <functional>
 #include <memory>
 #include <nlohmann/json.hpp>
+#include <stop_token>
 #include <string>
 
 #include "adapters/base/result.hpp"
@@ -58,7 +58,8 @@ class Client {
 
     Result<Answer> get(const Resource& resource, Read read, Span deadline) const;
     // A list that has the object, or is empty. A watch may start at the version of the list.
-    Result<Answer> list(const Resource& resource, Span deadline) const;
+    // `stop` ends the call within a second, with a Failure.
+    Result<Answer> list(const Resource& resource, Span deadline, std::stop_token stop = {}) const;
     // `resource` names the object, whose metadata name must be the same.
     Result<Answer> create(const Resource& resource, const Json& object, Span deadline) const;
     // Refused by the API (409) unless the object's metadata resourceVersion is still the newest.
@@ -75,10 +76,10 @@ class Client {
     Result<Answer> remove(const Resource& resource, Span deadline) const;
 
     // Calls `on_change` for each change of one object after `resource_version`, until the server
-    // ends the watch, the watch fails, or `stop` is set (noticed within a second). The answer's
+    // ends the watch, the watch fails, or `stop` is requested. The answer's
     // status: 200 when the watch ended as asked, 410 when the version is too old.
     Result<Answer> watch(const Resource& resource, const std::string& resource_version, Span length,
-                         const std::atomic<bool>& stop,
+                         const std::stop_token& stop,
                          const std::function<void(Event, const Json&)>& on_change) const;
 
   private:

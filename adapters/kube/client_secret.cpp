@@ -39,9 +39,10 @@ Resource client_secret_of(const Names& names, const std::string& name) {
 
 Result<void> ensure_client_secret(const Client& client, const Names& names, const std::string& name,
                                   const pki::Ca& ca, Instant now, Span deadline,
-                                  const std::optional<std::string>& common_name) {
+                                  const std::optional<std::string>& common_name,
+                                  ObjectCache* cache) {
     const Resource resource = client_secret_of(names, name);
-    const auto found = QUORATE_TRY(client.get(resource, Read::quorum, deadline));
+    const auto found = QUORATE_TRY(read_through(cache, client, resource, deadline));
     if (!found.ok() && found.status != 404) return tl::unexpected(failure_of(found, resource));
     Json secret = found.ok() ? found.body : empty_client_secret(names, resource);
     if (text_field(secret, "/metadata/labels/app.kubernetes.io~1managed-by") != "quorate" ||

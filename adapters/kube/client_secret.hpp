@@ -7,6 +7,7 @@
 #include <string>
 
 #include "adapters/kube/client.hpp"
+#include "adapters/kube/object_cache.hpp"
 #include "adapters/kube/store.hpp"
 #include "adapters/pki/ca.hpp"
 
@@ -18,6 +19,7 @@ Resource client_secret_of(const Names& names, const std::string& name);
 // `common_name`: of the certificate; nullopt: it has none.
 Result<void> ensure_client_secret(const Client& client, const Names& names, const std::string& name,
                                   const pki::Ca& ca, Instant now, Span deadline,
-                                  const std::optional<std::string>& common_name);
+                                  const std::optional<std::string>& common_name,
+                                  ObjectCache* cache = nullptr);
 
 }  // namespace quorate::kube

@@ -108,11 +108,11 @@ Result<void> may_make_ca(const Client& client, const Names& names, Span deadline
 
 }  // namespace
 
-Result<void> ensure_ca(const Client& client, const Names& names, const fs::path& dir,
-                       Span deadline) {
+Result<void> ensure_ca(const Client& client, const Names& names, const fs::path& dir, Span deadline,
+                       ObjectCache* cache) {
     const Resource resource = ca_secret_of(names);
     const auto own = QUORATE_TRY(pki::read_ca(dir));
-    auto answer = client.get(resource, Read::quorum, deadline);
+    auto answer = read_through(cache, client, resource, deadline);
     if (is_silent(answer) && own) return {};
     if (answer && answer->status == 404) {
         if (!own) QUORATE_TRY(may_make_ca(client, names, deadline));

@@ -11,6 +11,7 @@
 #include <string>
 
 #include "adapters/kube/client.hpp"
+#include "adapters/kube/object_cache.hpp"
 #include "adapters/kube/store.hpp"
 #include "adapters/pki/ca_rotation.hpp"
 
@@ -28,7 +29,7 @@ Json data_of(const pki::Ca& ca);
 // when the Secret has another CA than this directory: members could not connect to each
 // other.
 Result<void> ensure_ca(const Client& client, const Names& names, const std::filesystem::path& dir,
-                       Span deadline = seconds(5));
+                       Span deadline = seconds(5), ObjectCache* cache = nullptr);
 
 // The same when the newest CA is required: fails when the API server does not answer.
 Result<void> take_ca(const Client& client, const Names& names, const std::filesystem::path& dir,

@@ -25,10 +25,10 @@ constexpr const char* pod_spool_dir = "/tmp/backup-spool";
 
 constexpr Span backup_secret_deadline = seconds(2);
 
-Result<void> fetch_credentials(const kube::Client& client, const kube::Names& names,
+Result<void> fetch_credentials(kube::ObjectCache& cache, const kube::Names& names,
                                const agent::BackupSettings& settings) {
     if (settings.secret.empty()) return agent::write_credentials(pod_credentials_dir, {});
-    const auto data = kube::read_secret(client, names, settings.secret, backup_secret_deadline);
+    const auto data = kube::read_secret(cache, names, settings.secret, backup_secret_deadline);
     if (data) return agent::write_credentials(pod_credentials_dir, *data);
     // While the API server is away, the last copy stays in use.
     const bool has_copy =
@@ -39,11 +39,12 @@ Result<void> fetch_credentials(const kube::Client& client, const kube::Names& na
 
 // The backup's pod gets a client certificate, and never the CA's key. It has the agents' name,
 // because etcd gives snapshots only to a user with the role root.
-Result<void> keep_backup_pod_certificate(const kube::Client& client, const kube::Names& names) {
+Result<void> keep_backup_pod_certificate(const kube::Client& client, kube::ObjectCache& cache,
+                                         const kube::Names& names) {
     const auto ca = QUORATE_TRY(pki::read_ca(kube::pod_pki_dir));
     if (!ca) return unavailable("holds no CA yet", kube::pod_pki_dir);
     return kube::ensure_client_secret(client, names, backup_pod_client, *ca, clock::wall(),
-                                      backup_secret_deadline, pki::client_name);
+                                      backup_secret_deadline, pki::client_name, &cache);
 }
 
 }  // namespace
@@ -80,12 +81,13 @@ agent::BackupSpec backup_spec_of(const std::filesystem::path& config,
         return kube::ensure_backup_key(*client, names, key, kube::MissingKey::generate,
                                        backup_secret_deadline);
     };
-    backup.fetch_secrets = [api = std::move(client), names, key = backup.signing_key](
+    const auto cache = std::make_shared<kube::ObjectCache>(client);
+    backup.fetch_secrets = [api = std::move(client), cache, names, key = backup.signing_key](
                                const agent::BackupSettings& settings) -> Result<void> {
         QUORATE_TRY(kube::ensure_backup_key(*api, names, key, kube::MissingKey::leave,
-                                            backup_secret_deadline));
-        return settings.pod.empty() ? fetch_credentials(*api, names, settings)
-                                    : keep_backup_pod_certificate(*api, names);
+                                            backup_secret_deadline, cache.get()));
+        return settings.pod.empty() ? fetch_credentials(*cache, names, settings)
+                                    : keep_backup_pod_certificate(*api, *cache, names);
     };
     backup.how_to_change = "update the Secret, or quorate.backup in the Helm values";
     backup.details = [names, pod](const agent::BackupSettings& settings) {

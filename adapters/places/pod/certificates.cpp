@@ -15,6 +15,7 @@ namespace quorate::pod {
 namespace {
 
 constexpr std::chrono::seconds ask_again{2};
+constexpr Span secret_call_deadline = seconds(5);
 
 // The kubelet puts svc.DOMAIN among the search domains of every pod that uses the cluster's DNS.
 std::string cluster_domain() {
@@ -47,9 +48,11 @@ agent::CertificatesSpec certificates_of(const Pod& pod,
     agent::CertificatesSpec certificates =
         agent::certificates_of(kube::pod_pki_dir, certificate_names(pod), pod.self);
     certificates.period = minutes(1);
-    certificates.renew = [client = std::move(client), names = pod.names, dir = certificates.dir,
+    const auto cache = std::make_shared<kube::ObjectCache>(client);
+    certificates.renew = [client = std::move(client), cache, names = pod.names,
+                          dir = certificates.dir,
                           renew = std::move(certificates.renew)]() -> Result<void> {
-        const auto kept = kube::ensure_ca(*client, names, dir);
+        const auto kept = kube::ensure_ca(*client, names, dir, secret_call_deadline, cache.get());
         QUORATE_TRY(renew());
         // Without the API server, the files on the volume stay in use.
         if (!kept && kept.error().kind == FailureKind::refused) return kept;
@@ -75,7 +78,9 @@ Result<void> await_certificates(const kube::Client& client, const Pod& pod,
 void keep_client_secrets(std::shared_ptr<const kube::Client> client, const kube::Names& names,
                          const std::filesystem::path& config_map,
                          agent::CertificatesSpec& certificates) {
-    certificates.renew = [client = std::move(client), names, config_map, dir = certificates.dir,
+    const auto cache = std::make_shared<kube::ObjectCache>(client);
+    certificates.renew = [client = std::move(client), cache, names, config_map,
+                          dir = certificates.dir,
                           renew = std::move(certificates.renew)]() -> Result<void> {
         Result<void> result = renew();
         const auto ca = pki::read_ca(dir);
@@ -86,8 +91,8 @@ void keep_client_secrets(std::shared_ptr<const kube::Client> client, const kube:
             std::istringstream clients(list.value_or(std::nullopt).value_or(""));
             for (std::string name; clients >> name;) {
                 const auto kept = kube::ensure_client_secret(
-                    *client, names, name, **ca, clock::wall(), seconds(5),
-                    uses_gateway ? std::nullopt : std::optional(name));
+                    *client, names, name, **ca, clock::wall(), secret_call_deadline,
+                    uses_gateway ? std::nullopt : std::optional(name), cache.get());
                 // Without the API server, the next check tries again.
                 if (!kept && kept.error().kind != FailureKind::refused) return result;
                 if (!kept) result = kept;

@@ -13,6 +13,7 @@ metadata:
   {{- end }}
 ---
 # The agents' permissions. Each is limited to named objects, except create, which RBAC cannot limit by name.
+# A list or a watch is allowed only with a field selector for one of the names.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -25,7 +26,7 @@ rules:
   - apiGroups: [apps]
     resources: [statefulsets]
     resourceNames: [{{ $name }}]
-    verbs: [get]
+    verbs: [get, list, watch]
   # Whether a deployed etcd of this release has data, before an empty cluster is founded.
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
@@ -76,7 +77,7 @@ rules:
   - apiGroups: [""]
     resources: [secrets]
     resourceNames: [{{ $name }}-etcd-certs]
-    verbs: [get, update]
+    verbs: [get, list, watch, update]
   - apiGroups: [""]
     resources: [secrets]
     verbs: [create]
@@ -86,14 +87,14 @@ rules:
   - apiGroups: [""]
     resources: [secrets]
     resourceNames: [{{ $name }}-backup-key{{ with $backup.credentials }}, {{ quote . }}{{ end }}]
-    verbs: [get]
+    verbs: [get, list, watch]
   {{- end }}
   {{- if include "quorate.backupPod" . }}
   # The certificate of the backup's pod.
   - apiGroups: [""]
     resources: [secrets]
     resourceNames: [{{ $name }}-client-quorate-backup]
-    verbs: [get, update]
+    verbs: [get, list, watch, update]
   {{- end }}
   {{- with concat (.Values.quorate.clients | default list) (.Values.quorate.gatewayClients | default list) }}
   # The certificates of quorate.clients.
@@ -103,7 +104,7 @@ rules:
       {{- range . }}
       - {{ $name }}-client-{{ . }}
       {{- end }}
-    verbs: [get, update]
+    verbs: [get, list, watch, update]
   {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

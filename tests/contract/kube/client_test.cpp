@@ -184,13 +184,13 @@ TEST_F(ApiWatch, ReportsEachChangeOfTheOneObject) {
     made->body["data"]["value"] = "two";
     static_cast<void>(client->replace(resource, made->body, patience).has_value());
 
-    std::atomic<bool> stop = false;
+    std::stop_source stop;
     std::vector<std::string> received;
-    const auto ended = client->watch(resource, from.get<std::string>(), minutes(5), stop,
-                                     [&](Event event, const Json& object) {
+    const auto ended = client->watch(resource, from.get<std::string>(), minutes(5),
+                                     stop.get_token(), [&](Event event, const Json& object) {
                                          if (event == Event::bookmark) return;
                                          received.push_back(object["data"]["value"]);
-                                         stop = received.size() == 2;
+                                         if (received.size() == 2) stop.request_stop();
                                      });
     EXPECT_TRUE(ended->ok());
     EXPECT_THAT(received, testing::ElementsAre("one", "two"));
@@ -200,9 +200,8 @@ TEST_F(ApiWatch, EndsWhenTheServerSaysSoAndGoesOnFromWhereItWas) {
     const auto client = shared_server().client();
     const Resource resource = config_map(fresh_name());
     const auto from = client->list(resource, patience)->body["metadata"]["resourceVersion"];
-    std::atomic<bool> stop = false;
-    const auto ended = client->watch(resource, from.get<std::string>(), seconds(1), stop,
-                                     [](Event, const Json&) {});
+    const auto ended =
+        client->watch(resource, from.get<std::string>(), seconds(1), {}, [](Event, const Json&) {});
     EXPECT_TRUE(ended->ok());
 }
 
@@ -214,9 +213,8 @@ TEST_F(ApiWatch, AVersionThatTheServerHasForgottenIsReportedAsGone) {
     ASSERT_TRUE(client->create(config_map("two"), with("two", "x"), patience)->ok());
     server.kill();
     server.start();  // and has no memory of earlier versions
-    const std::atomic<bool> stop = false;
     const auto ended = client->watch(
-        resource, made->body["metadata"]["resourceVersion"], minutes(5), stop,
+        resource, made->body["metadata"]["resourceVersion"], minutes(5), {},
         [](Event, const Json& object) { ADD_FAILURE() << "unexpected event for " << object; });
     EXPECT_EQ(ended->status, 410) << ended->body;
 }

@@ -28,7 +28,7 @@
 # +  - apiGroups: [""]
 # +    resources: [secrets]
 # +    resourceNames: [q-backup-key, "s3-key"]
-# +    verbs: [get]
+# +    verbs: [get, list, watch]
 # StatefulSet q:
 #                value: data-q-etcd-0
 # +          envFrom:

@@ -28,12 +28,12 @@
 # +  - apiGroups: [""]
 # +    resources: [secrets]
 # +    resourceNames: [q-backup-key]
-# +    verbs: [get]
+# +    verbs: [get, list, watch]
 # +  # The certificate of the backup's pod.
 # +  - apiGroups: [""]
 # +    resources: [secrets]
 # +    resourceNames: [q-client-quorate-backup]
-# +    verbs: [get, update]
+# +    verbs: [get, list, watch, update]
 ---
 # Source: quorate/templates/backup.yaml
 apiVersion: networking.k8s.io/v1

@@ -27,7 +27,7 @@
 # +    resources: [secrets]
 # +    resourceNames:
 # +      - q-client-vcluster
-# +    verbs: [get, update]
+# +    verbs: [get, list, watch, update]
 # Service q:
 #        targetPort: client
 # +    - name: api

@@ -106,6 +106,7 @@ data:
 ---
 # Source: quorate/templates/rbac.yaml
 # The agents' permissions. Each is limited to named objects, except create, which RBAC cannot limit by name.
+# A list or a watch is allowed only with a field selector for one of the names.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -122,7 +123,7 @@ rules:
   - apiGroups: [apps]
     resources: [statefulsets]
     resourceNames: [q]
-    verbs: [get]
+    verbs: [get, list, watch]
   # Whether a deployed etcd of this release has data, before an empty cluster is founded.
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
@@ -180,7 +181,7 @@ rules:
   - apiGroups: [""]
     resources: [secrets]
     resourceNames: [q-etcd-certs]
-    verbs: [get, update]
+    verbs: [get, list, watch, update]
   - apiGroups: [""]
     resources: [secrets]
     verbs: [create]

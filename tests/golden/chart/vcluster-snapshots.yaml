@@ -5,7 +5,7 @@
 # +  - apiGroups: [""]
 # +    resources: [secrets]
 # +    resourceNames: [q-backup-key, "s3-key"]
-# +    verbs: [get]
+# +    verbs: [get, list, watch]
 ---
 # Source: quorate/templates/config.yaml
 apiVersion: v1
