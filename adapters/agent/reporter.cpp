@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "adapters/agent/backup.hpp"
+#include "adapters/config/quota.hpp"
 #include "adapters/status/claims.hpp"
 #include "adapters/status/conditions_of.hpp"
 #include "adapters/status/pages.hpp"
@@ -109,10 +110,29 @@ void Reporter::publish() {
     if (has_desired_size(state.facts) && state.cluster.phase != ClusterPhase::growing)
         size_reached_ = desired->size();
     StatusExtras now = extras();
-    if (const auto conditions = place_.conditions())
-        conditions->are(
-            conditions_of(state, {now.latest, last_step_, now.control_plane, now.problems}));
+    if (place_.conditions()) publish_conditions(now);
     if (service_) service_->publish(state, std::move(now));
+}
+
+void Reporter::publish_conditions(const StatusExtras& now) {
+    std::vector<Condition> all =
+        conditions_of(hooks_.state(), {now.latest, last_step_, now.control_plane, now.problems});
+    all.push_back(problem_.condition());
+    if (summary_) all.push_back(*summary_);
+    place_.conditions()->are(std::move(all));
+}
+
+// Once a second, and not at each event: it needs the whole status.
+void Reporter::judge_health(const std::vector<Finding>& findings, const Prompt& prompt,
+                            Instant now) {
+    StatusExtras known = extras();
+    known.evidence = hooks_.checks().evidence();
+    known.quota = quota_in_force(config_.extra_arguments);
+    const auto own = status_of(hooks_.state(), known);
+    if (!own) return;
+    problem_.update(problem_condition(*own, findings, prompt), now);
+    summary_ = summary_condition(summary_of(*own, config_.release));
+    publish_conditions(known);
 }
 
 void Reporter::tick(Instant now) {
@@ -124,7 +144,7 @@ void Reporter::tick(Instant now) {
     const StatusExtras known = hooks_.extras();
     auto findings = findings_of(diagnosis_of(hooks_.state(), known.latest));
     findings.insert(findings.end(), known.problems.begin(), known.problems.end());
-    if (known.backup.problem) findings.push_back(*known.backup.problem);
+    if (known.backup.problem) findings.emplace_back(*known.backup.problem).topic = Topic::backup;
     const auto fails = [](const CheckResult& one) { return one.truth == Truth::fails; };
     if (std::ranges::any_of(hooks_.checks().evidence().results, fails))
         std::ranges::move(risks_in(claims(known)), std::back_inserter(findings));
@@ -133,6 +153,7 @@ void Reporter::tick(Instant now) {
         log_.line(log::Level::warning, notice.text);
         if (const auto notices = place_.notices()) notices->report(std::move(notice));
     }
+    if (place_.conditions()) judge_health(findings, prompt, now);
 }
 
 http::Page Reporter::page(std::string_view path) {

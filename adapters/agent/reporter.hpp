@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -14,6 +15,7 @@
 #include "adapters/metrics/metrics.hpp"
 #include "adapters/places/place.hpp"
 #include "adapters/status/findings.hpp"
+#include "adapters/status/health_conditions.hpp"
 #include "adapters/status/notices_of.hpp"
 #include "adapters/status/status.hpp"
 
@@ -46,6 +48,8 @@ class Reporter {
   private:
     StatusExtras extras() const;
     std::vector<ClaimVerdict> claims(StatusExtras extras) const;
+    void judge_health(const std::vector<Finding>& findings, const Prompt& prompt, Instant now);
+    void publish_conditions(const StatusExtras& now);
     http::Page page(std::string_view path);
 
     Loop& loop_;
@@ -56,6 +60,8 @@ class Reporter {
     const Hooks hooks_;
     metrics::Metrics metrics_;
     Announcer announcer_;
+    SlowMessage problem_;
+    std::optional<Condition> summary_;
     clock::JumpWatch jumps_;
     std::string last_step_;                      // step_in()
     Epoch epoch_;                                // of the last state that was published

@@ -303,6 +303,21 @@ std::vector<ClaimVerdict> own_claims(const AgentStatus& own) {
     return judge_claims(facts);
 }
 
+std::vector<ClaimVerdict> claims_seen_by(const AgentStatus& own) {
+    AgentStatus seen = own;
+    std::vector<CheckResult>& results = seen.evidence.results;
+    doubt_replacements(results, {.members = own.view.members, .operation = own.view.operation});
+    const auto read = std::ranges::find(results, Check::backup_read, &CheckResult::check);
+    // One agent judges only the checks of each replica, so this result takes the place of one.
+    if (const CheckResult runs = check_backup_runs(own.backup);
+        own.self.leader && runs.truth != Truth::holds && read != results.end() &&
+        read->truth != Truth::fails) {
+        read->truth = runs.truth;
+        read->what = runs.what;
+    }
+    return own_claims(seen);
+}
+
 std::vector<Finding> risks_in(const std::vector<ClaimVerdict>& claims) {
     std::vector<Finding> risks;
     for (const ClaimVerdict& verdict : claims)

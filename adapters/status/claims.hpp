@@ -33,6 +33,10 @@ const ClaimVerdict* verdict_on(HealthClaim claim, const ClusterStatus& status);
 // As far as the evidence of this one agent goes; for its Events and metrics.
 std::vector<ClaimVerdict> own_claims(const AgentStatus& own);
 
+// The same with what this agent knows of the whole cluster: whether its member, if it leads, runs
+// the backup, and whether a downgrade is prepared.
+std::vector<ClaimVerdict> claims_seen_by(const AgentStatus& own);
+
 // The causes that fail and have a next step, as problems. Other problems name the rest.
 std::vector<Finding> risks_in(const std::vector<ClaimVerdict>& claims);
 

@@ -4,6 +4,8 @@
 //     Quorum        some voter serves linearizable reads, as this agent sees it
 //     ControlPlane  it runs; only where one is configured
 //     Operation     a restore or a rolling restart runs; only once there has been one
+//
+// health_conditions.hpp has two more.
 #pragma once
 
 #include <map>
