@@ -35,7 +35,14 @@ Status status_of(const std::string& text) {
     return text == "False" ? Status::no : Status::unknown;
 }
 
-// The pod's conditions that Quorate writes.
+const Condition* find(const std::vector<Condition>& all, const std::string& type) {
+    const auto found = std::find_if(all.begin(), all.end(),
+                                    [&](const Condition& one) { return one.type == type; });
+    return found == all.end() ? nullptr : &*found;
+}
+
+}  // namespace
+
 std::vector<Condition> conditions_in(const Json& pod) {
     std::vector<Condition> found;
     for (const Json& one : field(pod, "/status/conditions")) {
@@ -46,14 +53,6 @@ std::vector<Condition> conditions_in(const Json& pod) {
     }
     return found;
 }
-
-const Condition* find(const std::vector<Condition>& all, const std::string& type) {
-    const auto found = std::find_if(all.begin(), all.end(),
-                                    [&](const Condition& one) { return one.type == type; });
-    return found == all.end() ? nullptr : &*found;
-}
-
-}  // namespace
 
 PodConditions::PodConditions(std::shared_ptr<const Client> client, Pod pod, ConditionPace pace)
     : client_(std::move(client)), pod_(std::move(pod)), pace_(pace), thread_([this] { run(); }) {}

@@ -18,6 +18,9 @@
 
 namespace quorate::kube {
 
+// The conditions of a pod that Quorate writes, without their domain.
+std::vector<Condition> conditions_in(const Json& pod);
+
 // Conditions that change often must not fill the host's etcd.
 struct ConditionPace {
     // Shorter states are not written: a change of the leader, the first moments of an agent.

@@ -108,6 +108,8 @@ Guide guide_to_plugin() {
             {"", "status --namespace db"},
             {"", "restore plan --at 10m --namespace db"},
             {"status", "status -n db -o wide"},
+            {"status", "status --all-namespaces --problems"},
+            {"check", "check --all-namespaces --selector tier=gold"},
             {"wait", "wait -n db --timeout 5m"},
             {"report", "report -n db --since 2h --to incident.html"},
             {"log", "log -n db --replica etcd-0"},

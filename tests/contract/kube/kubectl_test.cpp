@@ -28,6 +28,7 @@ constexpr int usage = 2;
 constexpr int unreachable = 3;
 constexpr int timed_out = 4;
 constexpr int refused = 5;
+constexpr int findings = 9;
 
 class KubectlQuorate : public testing::Test {
   protected:
@@ -42,10 +43,14 @@ class KubectlQuorate : public testing::Test {
 
     // Runs the plugin as kubectl does: under its other name, with that kubectl in PATH.
     Ran quorate(Words words, const std::string& user = "admin") {
+        words.insert(words.end(), {"--namespace", space});
+        return without_namespace(std::move(words), user);
+    }
+    Ran without_namespace(Words words, const std::string& user = "admin") {
         words.insert(words.begin(),
                      {"env", "-i", "PATH=" + ApiServer::program().parent_path().string(),
                       "HOME=" + (dir / "").string(), dir / "kubectl-quorate"});
-        words.insert(words.end(), {"--namespace", space, "--kubeconfig", dir / user});
+        words.insert(words.end(), {"--kubeconfig", dir / user});
         return quorate::test::run(words);
     }
     std::string must_kubectl(Words words) {
@@ -132,6 +137,81 @@ class KubectlQuorate : public testing::Test {
         std::ofstream(dir / user) << config.dump();
     }
 };
+
+// Other tests leave their StatefulSets on the server, so these select their own by a label.
+struct AllNamespaces : KubectlQuorate {
+    Ran fleet(Words words, const std::string& user = "admin") {
+        words.insert(words.end(), {"--all-namespaces", "--selector", "test=" + space});
+        return without_namespace(std::move(words), user);
+    }
+    void make_cluster(const std::string& name, int replicas) {
+        make_statefulset(name);
+        must_kubectl(
+            {"patch", "statefulset", name, "--type=merge", "--patch",
+             Json{{"metadata", {{"labels", {{"test", space}}}}}, {"spec", {{"replicas", replicas}}}}
+                 .dump()});
+    }
+    void make_pod(const std::string& name) {
+        const auto client = shared_server().client();
+        const Json pod = {
+            {"apiVersion", "v1"},
+            {"kind", "Pod"},
+            {"metadata", {{"name", name}, {"labels", {{"app.kubernetes.io/name", "quorate"}}}}},
+            {"spec", {{"containers", {{{"name", "quorate"}, {"image", "none"}}}}}}};
+        ASSERT_TRUE(client->create({"v1", "pods", space, name}, pod, patience)->ok());
+    }
+    void report_healthy(const std::string& pod) {
+        must_kubectl({"patch", "pod", pod, "--subresource=status", "--type=merge", "--patch", R"(
+            {"status": {"phase": "Running",
+              "containerStatuses": [{"name": "quorate", "state": {"running": {}}}],
+              "conditions": [{"type": "Ready", "status": "True"},
+                             {"type": "quorate/Member", "status": "True"},
+                             {"type": "quorate/Problem", "status": "False"}]}})"});
+    }
+};
+
+TEST_F(AllNamespaces, ReadsEveryPageAndCheckFailsUntilAllAreHealthyOrPaused) {
+    must_kubectl({"create", "serviceaccount", "default"});
+    make_cluster("paused", 0);
+    make_cluster("z", 1);
+    make_statefulset("not-selected");
+    for (int i = 0; i < 500; ++i)
+        make_pod("fills-the-first-page-" + std::to_string(i));
+    make_pod("z-0");
+    const Ran before = fleet({"status", "--problems"});
+    EXPECT_EQ(before.status, 0) << before.err;
+    EXPECT_THAT(before.out, AllOf(HasSubstr("unknown: pod z-0 has no agent that runs\n"),
+                                  HasSubstr("2 clusters: 0 healthy, 1 paused, 1 unknown\n"),
+                                  testing::Not(HasSubstr("  paused"))));
+    EXPECT_EQ(fleet({"check"}).status, findings);
+    report_healthy("z-0");
+    const Ran after = fleet({"check", "--output", "json"});
+    EXPECT_EQ(after.status, 0) << after.out << after.err;
+    EXPECT_EQ(Json::parse(after.out)["clusters"][1]["state"], "healthy");
+}
+
+TEST_F(AllNamespaces, BadInputAndAMissingRightGetOneLine) {
+    const auto expect_one_line = [](const Ran& ran, int status, const char* part) {
+        EXPECT_EQ(ran.status, status) << ran.err;
+        EXPECT_EQ(ran.out, "");
+        EXPECT_THAT(ran.err, HasSubstr(part));
+        EXPECT_EQ(std::ranges::count(ran.err, '\n'), 1) << ran.err;
+    };
+    expect_one_line(fleet({"check"}), usage, "no Quorate StatefulSet has the labels");
+    expect_one_line(fleet({"status", "one"}), usage, "--all-namespaces");
+    expect_one_line(fleet({"status", "--namespace", "a"}), usage, "--namespace");
+    expect_one_line(fleet({"status", "--watch"}), usage, "--watch");
+    expect_one_line(quorate({"status", "--problems"}), usage, "--all-namespaces");
+    expect_one_line(without_namespace({"status", "-A", "-l", "a b&c"}), refused, "parse");
+    make_cluster("one", 1);
+    const Words as{"status", "--as", space};
+    expect_one_line(fleet(as), refused, R"(cannot list resource "statefulsets")");
+    must_kubectl({"create", "clusterrole", space, "--verb=list", "--resource=statefulsets"});
+    must_kubectl({"create", "clusterrolebinding", space, "--clusterrole", space, "--user", space});
+    ASSERT_TRUE(quorate::test::eventually(
+        [&] { return fleet(as).err.find("statefulsets") == std::string::npos; }));
+    expect_one_line(fleet(as), refused, R"(cannot list resource "pods")");
+}
 
 TEST_F(KubectlQuorate, WhereNoneIsThatIsSaid) {
     const Ran ran = quorate({"status"});

@@ -6,3 +6,6 @@ test('cli', executable('cli_test', 'generations_test.cpp', 'shared_config_test.c
     'QUORATE_COMMANDS_PAGE': meson.project_source_root() / 'docs/reference/commands.md',
     'QUORATE_SETTINGS_PAGE': meson.project_source_root() / 'docs/reference/settings.md'},
   suite: 'unit')
+
+test('fleet', executable('fleet_test', 'fleet_test.cpp',
+  include_directories: root, link_with: quorate_cli, dependencies: [gtest_main, gmock, json]), suite: 'unit')

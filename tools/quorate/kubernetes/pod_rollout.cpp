@@ -25,15 +25,8 @@ bool rolls_by_itself(const Json& statefulset) {
 }
 
 bool pods_remain_to_be_replaced(const Cluster& cluster) {
-    const Json& statefulset = cluster.statefulset();
-    if (std::ranges::any_of(cluster.pods(), is_terminating)) return true;
-    if (field(statefulset, "/status/observedGeneration").is_null()) return false;
-    return number_field(statefulset, "/status/observedGeneration") <
-               number_field(statefulset, "/metadata/generation") ||
-           (rolls_by_itself(statefulset) &&
-            number_field(statefulset, "/status/updatedReplicas") +
-                    number_field(statefulset, "/spec/updateStrategy/rollingUpdate/partition") <
-                cluster.replicas());
+    return std::ranges::any_of(cluster.pods(), is_terminating) ||
+           has_pods_of_former_template(cluster.statefulset(), cluster.replicas());
 }
 
 std::optional<Finding> waiting_pod(const Cluster& cluster, const Pod& pod) {
@@ -112,6 +105,16 @@ Finding finding_of(const Cluster& cluster, const UnfinishedChange& change) {
 }
 
 }  // namespace
+
+bool has_pods_of_former_template(const Json& statefulset, std::uint32_t replicas) {
+    if (field(statefulset, "/status/observedGeneration").is_null()) return false;
+    return number_field(statefulset, "/status/observedGeneration") <
+               number_field(statefulset, "/metadata/generation") ||
+           (rolls_by_itself(statefulset) &&
+            number_field(statefulset, "/status/updatedReplicas") +
+                    number_field(statefulset, "/spec/updateStrategy/rollingUpdate/partition") <
+                replicas);
+}
 
 void add_pod_rollout(const Cluster& cluster, Picture& picture) {
     agent::ClusterStatus& status = picture.status;

@@ -6,6 +6,9 @@
 
 namespace quorate::cli::kubectl {
 
+// By the controller's report in the StatefulSet; also true while it has not seen the newest spec.
+bool has_pods_of_former_template(const Json& statefulset, std::uint32_t replicas);
+
 // Adds problems to `picture` (picture.hpp), each with its way out. While pods remain to be
 // replaced, the phase is "rolling-out" instead of "steady", so `wait` waits for them.
 void add_pod_rollout(const Cluster& cluster, Picture& picture);

@@ -8,6 +8,7 @@
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/kubernetes/backup_store.hpp"
 #include "tools/quorate/kubernetes/causes.hpp"
+#include "tools/quorate/kubernetes/fleet_survey.hpp"
 #include "tools/quorate/kubernetes/outside_checks.hpp"
 #include "tools/quorate/kubernetes/pod_rollout.hpp"
 #include "tools/quorate/print/status_text.hpp"
@@ -120,6 +121,29 @@ void KubectlLocator::add_format(const Verb& verb, OutputFormat& format, Formats 
     verb.add_flag("-v,--verbose", format.is_verbose, "also show ids, sizes and nodes, as -o wide");
     verb.add_flag("-w,--watch", format.is_live, "show the live view until Ctrl-C")
         .excludes({"--output", "--verbose"});
+}
+
+void KubectlLocator::add_fleet_options(const Verb& verb, Formats formats) {
+    const Option all =
+        verb.add_flag(
+                "-A,--all-namespaces", all_namespaces_,
+                "one line for each cluster of all namespaces, from the conditions of its pods")
+            .excludes({"name", "--namespace"});
+    if (formats == Formats::of_status) all.excludes({"--watch"});
+    verb.add_option("-l,--selector", selector_,
+                    "with --all-namespaces: only StatefulSets with these labels, as in kubectl")
+        .needs("--all-namespaces");
+    verb.add_flag("--problems", only_problems_,
+                  "with --all-namespaces: leave out clusters that are healthy or paused")
+        .needs("--all-namespaces");
+}
+
+Result<bool> KubectlLocator::print_fleet(const OutputFormat& format) const {
+    const auto rows = QUORATE_TRY(kubectl::survey_fleet(arguments_, selector_));
+    const kubectl::FleetView view{only_problems_, format.name == "wide" || format.is_verbose};
+    if (!printed(format, fleet_json(rows, view)))
+        std::cout << render_fleet(rows, view) << std::flush;
+    return std::ranges::none_of(rows, kubectl::needs_a_look);
 }
 
 Result<std::unique_ptr<Remote>> KubectlLocator::find() const {

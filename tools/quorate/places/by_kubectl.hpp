@@ -42,12 +42,18 @@ class KubectlLocator final : public Locator {
     void add_options_beside_paths(const Verb& verb) override;
     void add_format(const Verb& verb, OutputFormat& format, Formats formats) const override;
     void set_call_timeout(const char* duration) override { arguments_.request_timeout = duration; }
+    void add_fleet_options(const Verb& verb, Formats formats) override;
+    bool names_fleet() const override { return all_namespaces_; }
+    Result<bool> print_fleet(const OutputFormat& format) const override;
     Result<std::unique_ptr<Remote>> find() const override;
     Result<agent::BackupSettings> backup_in(const std::string& store) const override;
     Result<bool> run_at_store(std::vector<std::string> words) const override;
 
   private:
     kubectl::CommonArguments arguments_;
+    bool all_namespaces_ = false;
+    std::string selector_;
+    bool only_problems_ = false;
 };
 
 std::unique_ptr<Locator> kubectl_locator();

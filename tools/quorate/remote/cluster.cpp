@@ -116,7 +116,7 @@ void add_target_by_flag(const Verb& verb, CommonArguments& arguments) {
 
 // --- Finding it ----------------------------------------------------------------------------------
 
-Result<Cluster> Cluster::find(const CommonArguments& arguments, Among among) {
+Cluster Cluster::none(const CommonArguments& arguments) {
     Cluster cluster;
     cluster.timeout_ = arguments.request_timeout;
     cluster.kubectl_ = {program_of(arguments)};
@@ -124,6 +124,11 @@ Result<Cluster> Cluster::find(const CommonArguments& arguments, Among among) {
         cluster.kubectl_.insert(cluster.kubectl_.end(), {flag, value});
         cluster.spoken_.flags += " " + flag + " " + value;
     }
+    return cluster;
+}
+
+Result<Cluster> Cluster::find(const CommonArguments& arguments, Among among) {
+    Cluster cluster = none(arguments);
     auto listed = cluster.get({"statefulsets", "--selector", among == Among::all ? "" : labels});
     cluster.spoken_.name = bare(arguments.name);
     if (!listed && listed.error().kind == FailureKind::refused &&

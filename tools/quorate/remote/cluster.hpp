@@ -53,6 +53,8 @@ class Cluster {
     // Finds the StatefulSet and its pods.
     enum class Among { quorates, all };
     static Result<Cluster> find(const CommonArguments& arguments, Among among = Among::quorates);
+    // Without a StatefulSet: only kubectl() and get() may be used.
+    static Cluster none(const CommonArguments& arguments);
 
     const std::string& name() const { return name_; }
     const Json& statefulset() const { return statefulset_; }

@@ -3,7 +3,6 @@
 #include <iostream>
 
 #include "adapters/json/text.hpp"
-#include "tools/cli/replica_names.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/print/kubectl_words.hpp"
 
@@ -43,11 +42,13 @@ std::vector<Replica> chosen_replicas(const Remote& target, const TargetArguments
     return replicas;
 }
 
-void name_pods(const std::string& statefulset) {
+void name_pods(const std::string& statefulset) { use_replica_names(names_of_pods(statefulset)); }
+
+ReplicaNames names_of_pods(const std::string& statefulset) {
     ReplicaNames all{"pod", {}};
     for (Ordinal replica{0}; replica.value < limits::replicas_max; ++replica.value)
         all.names[replica] = statefulset + "-" + std::to_string(replica.value);
-    use_replica_names(std::move(all));
+    return all;
 }
 
 std::string word_for_replica(const Replica& replica) {

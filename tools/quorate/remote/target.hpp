@@ -17,6 +17,7 @@
 
 #include "adapters/config/backup_settings.hpp"
 #include "tools/cli/command_line.hpp"
+#include "tools/cli/replica_names.hpp"
 #include "tools/quorate/remote/remote.hpp"
 
 namespace quorate::cli {
@@ -36,6 +37,12 @@ class Locator {
     virtual void add_format(const Verb& verb, OutputFormat& format, Formats formats) const = 0;
     // Before add_options(): the default of --request-timeout, where there is that option.
     virtual void set_call_timeout(const char* /*duration*/) {}
+
+    // After add_options() and add_format(): those that name many clusters, where a place has them.
+    virtual void add_fleet_options(const Verb& /*verb*/, Formats /*formats*/) {}
+    virtual bool names_fleet() const { return false; }
+    // Only if names_fleet(). False: a cluster is neither healthy nor paused.
+    virtual Result<bool> print_fleet(const OutputFormat& /*format*/) const { return true; }
 
     // The one that the options name, also if it holds no cluster. Empty: they name none.
     virtual std::string directory() const { return {}; }
@@ -74,6 +81,7 @@ std::vector<Replica> chosen_replicas(const Remote& target, const TargetArguments
 
 // From now on, output names the replicas by the pods of this StatefulSet.
 void name_pods(const std::string& statefulset);
+ReplicaNames names_of_pods(const std::string& statefulset);
 
 // As --replica takes them: "b", and "a, b, c".
 std::string word_for_replica(const Replica& replica);

@@ -92,7 +92,15 @@ Result<void> check_cluster(const CheckArguments& arguments) {
     return print_checkup(arguments, checkup::judge(status));
 }
 
+// A cluster whose state is unknown counts: none of its pods may run.
+Result<void> check_fleet(const CheckArguments& arguments) {
+    const OutputFormat with_next_steps{arguments.format.name, true};
+    if (QUORATE_TRY(arguments.locator->print_fleet(with_next_steps))) return {};
+    return already_printed(FailureCause::findings);
+}
+
 Result<void> run_check(const CheckArguments& arguments) {
+    if (arguments.locator->names_fleet()) return check_fleet(arguments);
     if (arguments.endpoint.empty() && arguments.data.empty() && arguments.snapshot.empty())
         return check_cluster(arguments);
     for (const std::string& path : {arguments.data, arguments.snapshot})
@@ -105,6 +113,7 @@ Verb add_check_verb(const Verb& program, const std::shared_ptr<CheckArguments>& 
     const Verb verb = program.add_verb("check", "finds what may become an outage");
     arguments->locator->add_options(verb);
     arguments->add_format(verb);
+    arguments->locator->add_fleet_options(verb, Formats::of_results);
     verb.runs([arguments] { return run_check(*arguments); });
     return verb;
 }

@@ -12,7 +12,12 @@ void add_status(const Verb& program, NewLocator new_locator) {
         program.add_verb("status", "shows replicas, roles, readiness and the cluster's state");
     arguments->locator->add_options(verb);
     arguments->add_format(verb, Formats::of_status);
+    arguments->locator->add_fleet_options(verb, Formats::of_status);
     verb.runs([arguments]() -> Result<void> {
+        if (arguments->locator->names_fleet()) {
+            QUORATE_TRY(arguments->locator->print_fleet(arguments->format));
+            return {};
+        }
         if (arguments->format.is_live && !terminal_at(STDOUT_FILENO))
             return bad_input("--watch: needs a terminal; in a script, use the command wait");
         const auto target = QUORATE_TRY(find_remote(*arguments, Needs::agents));
