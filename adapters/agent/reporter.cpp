@@ -174,6 +174,7 @@ http::Page Reporter::page(std::string_view path) {
         if (const std::string node = place_.node(); !node.empty()) metrics_.node_is(node);
         metrics_.peers_silent(clock::since_boot() - peer_reported_at_);
         metrics_.backup_is({.enabled = !now.backup.store.empty(),
+                            .continuous = !now.backup.store.empty() && now.backup.continuous,
                             .has_problem = now.backup.problem.has_value(),
                             .next_snapshot = now.backup.progress.next_snapshot});
         return {200, metrics_.text() + backup_metrics(now.backup), "text/plain; version=0.0.4"};

@@ -140,6 +140,8 @@ void Metrics::node_is(const std::string& node) {
 void Metrics::backup_is(const BackupSummary& backup) {
     families_->gauge("quorate_backup_enabled", "1 while the cluster has a backup")
         .Set(backup.enabled ? 1 : 0);
+    families_->gauge("quorate_backup_continuous", "1 while that backup is a continuous one")
+        .Set(backup.continuous ? 1 : 0);
     families_
         ->gauge("quorate_backup_problem",
                 "1 while this agent runs the backup and it fails, is behind or failed a drill")

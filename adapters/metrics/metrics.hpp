@@ -13,6 +13,7 @@ namespace quorate::metrics {
 
 struct BackupSummary {
     bool enabled = false;
+    bool continuous = false;
     bool has_problem = false;
     Instant next_snapshot = {};  // wall time; zero: this agent does not know it
 };

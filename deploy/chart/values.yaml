@@ -230,6 +230,7 @@ quorate:
             matchExpressions: [{key: vcluster.loft.sh/managed-by, operator: DoesNotExist}]
     rules:
       enabled: false
+      scope: release  # all: one set of alerts for the releases of all namespaces; enable it in only one
       labels: {}
     dashboard:
       enabled: false

@@ -17,7 +17,10 @@ import textwrap
 
 SKIPPED = 77
 CASES = {"monitored": "alerts.yaml", "continuous-backup": "backup_alerts.yaml",
-         "backup": "schedule_alerts.yaml"}  # by the golden of the chart
+         "backup": "schedule_alerts.yaml", "all-alerts": "fleet_alerts.yaml"}  # by the golden of the chart
+# What the rules for all releases put into their texts, for an alert of release q in namespace ns.
+LABELS = {"{{ $labels.replica }}": "0", "{{ $labels.namespace }}": "ns",
+          "{{ $labels.job | reReplaceAll `-headless$` `` }}": "q"}
 
 
 def rules_in(manifests):
@@ -40,8 +43,31 @@ def layout_faults(alert):
         "a command with release and namespace, and no placeholder":
             r"next step: .+: kubectl [a-z /]+\bq(-[a-z0-9]+)? --namespace ns( [a-z0-9-]+)*$",
     }
-    fired = alert.replace("{{ $labels.replica }}", "0")
+    fired = alert
+    for template, value in LABELS.items():
+        fired = fired.replace(template, value)
     return [part for part, pattern in parts.items() if not re.search(pattern, fired, re.MULTILINE)]
+
+
+def among_others(cases):
+    """The cases of one release, for the rules of all: two other clusters are in trouble of every kind, and that must
+    neither raise an alert for this one nor hide one. Cases without a series of an agent are in fleet_alerts.yaml."""
+    head, *all_cases = cases.split("\n  - name: ")
+    kept = [case for case in all_cases if "{series: 'quorate_" in case]
+    series = {line for case in kept for line in re.findall(r"^ +- {series: '(quorate_.*)', values", case, re.MULTILINE)}
+    others = "".join(f"      - {{series: '{line.replace(*other)}', values: {values}}}\n" for line in sorted(series)
+                     for other, values in [(('"ns"', '"other"'), "0x120"), (('"q-', '"other-'), "1+100000x120")])
+    text = "\n  - name: ".join([head, *kept]).replace("    input_series:\n", "    input_series:\n" + others)
+    return text.replace("ALERTS{", 'ALERTS{namespace="ns", job="q-headless", ')
+
+
+def with_backup(cases, continuous):
+    """Adds the metrics from which the rules for all releases know the kind of backup."""
+    labels = '{namespace="ns", job="q-headless", replica="0"}'
+    return cases.replace("    input_series:\n", f"""    input_series:
+      - {{series: 'quorate_backup_enabled{labels}', values: 1x120}}
+      - {{series: 'quorate_backup_continuous{labels}', values: {int(continuous)}x120}}
+""")
 
 
 def play(rules, cases):
@@ -67,6 +93,9 @@ def main(root):
     if untested:
         print(f"no case in which it fires: {', '.join(untested)}")
         return 1
+    (_, usual), (_, continuous), (_, scheduled), (for_all, _) = plays
+    plays += [(for_all, among_others(cases))
+              for cases in (usual, with_backup(continuous, True), with_backup(scheduled, False))]
     return 0 if all([play(rules, cases) for rules, cases in plays]) else 1
 
 

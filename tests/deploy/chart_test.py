@@ -134,6 +134,7 @@ class Refused(unittest.TestCase):
             ("quorate.image.digest=sha256:12", "/quorate/image/digest"),
             ("policies.networkPolicy.enabled=maybe", "/policies/networkPolicy/enabled"),
             ("quorate.settings.unresponsive_after=soon", "/quorate/settings/unresponsive_after"),
+            ("quorate.monitoring.rules.scope=cluster", "/quorate/monitoring/rules/scope"),
             ("quorate.backup.keep=7days", "/quorate/backup/keep"),
             ("quorate.settings.unresponsive=5m", "unresponsive"),
             ("quorate.controlPlane.ports[0].name=api", "/quorate/controlPlane/ports/0"),

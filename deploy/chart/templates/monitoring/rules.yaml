@@ -1,16 +1,32 @@
 {{- /* Alerts use the layout of a problem in `quorate status`; tests/deploy/alerts_test.py checks it. */ -}}
 {{- if and (eq (include "quorate.store" .) "etcd.embedded") .Values.quorate.monitoring.rules.enabled }}
-{{- $name := include "quorate.name" . }}
-{{- $of := printf "namespace=%q, job=\"%s-headless\"" .Release.Namespace $name }}
-{{- $cluster := printf "cluster %s/%s" .Release.Namespace $name }}
+{{- $own := include "quorate.name" . }}
+{{- $name := $own }}
+{{- $namespace := .Release.Namespace }}
+{{- $of := printf "namespace=%q, job=\"%s-headless\"" $namespace $name }}
+{{- /* For all releases, each aggregation keeps the two labels that name a cluster, and the texts are made from them. */}}
+{{- $all := eq (toString .Values.quorate.monitoring.rules.scope) "all" }}
+{{- $by := "" }}
+{{- $and := "" }}
+{{- if $all }}
+{{- $name = "{{ $labels.job | reReplaceAll `-headless$` `` }}" }}
+{{- $namespace = "{{ $labels.namespace }}" }}
+{{- $of = "namespace!=\"\", job=~\".+-headless\"" }}
+{{- $by = " by (namespace, job) " }}
+{{- $and = "namespace, job, " }}
+{{- end }}
+{{- $cluster := printf "cluster %s/%s" $namespace $name }}
 {{- $replica := printf "replica {{ $labels.replica }} of %s" $cluster }}
-{{- $target := printf "%s --namespace %s" $name .Release.Namespace }}
-{{- $pod := printf "%s-{{ $labels.replica }} --namespace %s" $name .Release.Namespace }}
+{{- $target := printf "%s --namespace %s" $name $namespace }}
+{{- $pod := printf "%s-{{ $labels.replica }} --namespace %s" $name $namespace }}
 {{- $backup := include "quorate.backup" . | fromYaml }}
+{{- /* Which backup another release has is known only from its metrics. */}}
+{{- $continuous := printf "(max%s(quorate_backup_continuous{%s}) == 1)" $by $of }}
+{{- $scheduled := printf "(max%s(quorate_backup_enabled{%s} - quorate_backup_continuous{%s}) == 1)" $by $of $of }}
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
-  name: {{ $name }}
+  name: {{ $own }}
   namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "quorate.labels" . | nindent 4 }}
@@ -19,12 +35,12 @@ metadata:
     {{- end }}
 spec:
   groups:
-    - name: quorate-{{ .Release.Namespace }}-{{ $name }}
+    - name: quorate-{{ .Release.Namespace }}-{{ $own }}
       rules:
         - alert: QuorateQuorumLost
           expr: |-
-            sum(quorate_ready{ {{- $of -}} }) == 0
-              and max(quorate_desired_replicas{ {{- $of -}} }) > 0
+            sum{{ $by }}(quorate_ready{ {{- $of -}} }) == 0
+              and max{{ $by }}(quorate_desired_replicas{ {{- $of -}} }) > 0
           for: 1m
           labels:
             severity: critical
@@ -34,9 +50,21 @@ spec:
               Quorate: restarts failed members, and waits for your approval before any step that could lose data
               next step: find the cause and the fix: kubectl quorate status {{ $target }}
         - alert: QuorateSilent
+          {{- if $all }}
+          {{- /* absent() cannot name a cluster. So this takes those that were scraped within an hour, are targets now,
+                 or have this alert already, for as long as their StatefulSet has replicas. */}}
+          expr: |-
+            group by (namespace, job) (
+                last_over_time(quorate_ready{ {{- $of -}} }[1h])
+                  or up{ {{- $of -}} , container="quorate"}
+                  or ALERTS{ {{- $of -}} , alertname="QuorateSilent"})
+              unless on (namespace, job) quorate_ready{ {{- $of -}} }
+              and on (namespace, job) label_replace(kube_statefulset_replicas > 0, "job", "$1-headless", "statefulset", "(.+)")
+          {{- else }}
           expr: |-
             absent(quorate_ready{ {{- $of -}} })
               unless on() kube_statefulset_replicas{namespace={{ .Release.Namespace | quote }}, statefulset="{{ $name }}"} == 0
+          {{- end }}
           for: 5m
           labels:
             severity: critical
@@ -46,7 +74,7 @@ spec:
               Quorate: is unaffected if this is only a scrape failure, but cannot repair anything if no pod is running
               next step: check whether the pods are running (if so, check quorate.monitoring.serviceMonitor.from): kubectl quorate status {{ $target }}
         - alert: QuorateParked
-          expr: max by (replica) (quorate_parked{ {{- $of -}} }) == 1
+          expr: max by ({{ $and }}replica) (quorate_parked{ {{- $of -}} }) == 1
           for: 1m
           labels:
             severity: critical
@@ -56,7 +84,7 @@ spec:
               Quorate: keeps the data and waits for you
               next step: find the cause and the fix: kubectl quorate status {{ $target }}
         - alert: QuorateMemberNotReady
-          expr: min by (replica) (quorate_ready{ {{- $of -}} }) == 0
+          expr: min by ({{ $and }}replica) (quorate_ready{ {{- $of -}} }) == 0
           for: 10m
           labels:
             severity: warning
@@ -66,7 +94,7 @@ spec:
               Quorate: restarts or replaces a failed member when that is safe
               next step: find the cause and the fix: kubectl quorate status {{ $target }}
         - alert: QuorateReplicasMissing
-          expr: count(quorate_ready{ {{- $of -}} }) < max(quorate_desired_replicas{ {{- $of -}} })
+          expr: count{{ $by }}(quorate_ready{ {{- $of -}} }) < max{{ $by }}(quorate_desired_replicas{ {{- $of -}} })
           for: 10m
           labels:
             severity: warning
@@ -76,7 +104,7 @@ spec:
               Quorate: waits for Kubernetes to start the missing pods
               next step: see which pods are missing and why: kubectl quorate status {{ $target }}
         - alert: QuorateClaimFails
-          expr: max by (replica, claim) (quorate_claim_fails{ {{- $of -}} }) == 1
+          expr: max by ({{ $and }}replica, claim) (quorate_claim_fails{ {{- $of -}} }) == 1
           for: 5m
           labels:
             severity: warning
@@ -87,8 +115,8 @@ spec:
               next step: find the cause and the fix: kubectl quorate status {{ $target }}
         - alert: QuorateClaimUnknown
           expr: |-
-            max by (replica, claim) (quorate_claim_unknown{ {{- $of -}} }) == 1
-              and on (replica) quorate_ready{ {{- $of -}} } == 1
+            max by ({{ $and }}replica, claim) (quorate_claim_unknown{ {{- $of -}} }) == 1
+              and on ({{ $and }}replica) quorate_ready{ {{- $of -}} } == 1
           for: 30m
           labels:
             severity: warning
@@ -99,8 +127,8 @@ spec:
               next step: see which check has no result: kubectl quorate status {{ $target }}
         - alert: QuorateNodeHoldsQuorum
           expr: |-
-            max(count by (on_node) (quorate_node_info{ {{- $of -}} })) * 2
-              >= (max(quorate_desired_replicas{ {{- $of -}} }) >= 3)
+            max{{ $by }}(count by ({{ $and }}on_node) (quorate_node_info{ {{- $of -}} })) * 2
+              >= (max{{ $by }}(quorate_desired_replicas{ {{- $of -}} }) >= 3)
           for: 10m
           labels:
             severity: warning
@@ -110,7 +138,7 @@ spec:
               Quorate: leaves it to Kubernetes where a pod runs
               next step: see which pod to move: kubectl quorate status {{ $target }}
         - alert: QuorateChangeTakesLong
-          expr: max(quorate_authority{ {{- $of -}} }) == 1
+          expr: max{{ $by }}(quorate_authority{ {{- $of -}} }) == 1
           for: 30m
           labels:
             severity: warning
@@ -120,7 +148,7 @@ spec:
               Quorate: keeps working on the change
               next step: see what Quorate is waiting for: kubectl quorate status {{ $target }}
         - alert: QuorateDatabaseFillsUp
-          expr: min(quorate_database_full_in_seconds{ {{- $of -}} }) < 3 * 86400
+          expr: min{{ $by }}(quorate_database_full_in_seconds{ {{- $of -}} }) < 3 * 86400
           for: 30m
           labels:
             severity: warning
@@ -130,7 +158,7 @@ spec:
               Quorate: cannot free live data; etcd will refuse writes
               next step: see what grows: kubectl quorate usage {{ $target }}
         - alert: QuorateDatabaseNearlyFull
-          expr: max(quorate_quota_used_ratio{ {{- $of -}} }) > 0.85
+          expr: max{{ $by }}(quorate_quota_used_ratio{ {{- $of -}} }) > 0.85
           for: 15m
           labels:
             severity: warning
@@ -158,7 +186,7 @@ spec:
               Quorate: restarts the control plane each time
               next step: look for the cause in the control plane's log: kubectl logs {{ $pod }} --container control-plane
         - alert: QuorateCertificateExpires
-          expr: min by (replica, certificate) (quorate_certificate_expires_timestamp_seconds{ {{- $of -}} }) - time() < 30 * 86400
+          expr: min by ({{ $and }}replica, certificate) (quorate_certificate_expires_timestamp_seconds{ {{- $of -}} }) - time() < 30 * 86400
           labels:
             severity: warning
           annotations:
@@ -167,7 +195,7 @@ spec:
               Quorate: keeps trying to renew every certificate except ca.crt, which you must replace yourself
               next step: find the cause and the fix: kubectl quorate status {{ $target }}
         - alert: QuorateReportsRefused
-          expr: sum by (reason) (increase(quorate_peer_reports_refused_total{ {{- $of -}} }[15m])) > 0
+          expr: sum by ({{ $and }}reason) (increase(quorate_peer_reports_refused_total{ {{- $of -}} }[15m])) > 0
           for: 15m
           labels:
             severity: warning
@@ -177,16 +205,16 @@ spec:
               Quorate: ignores these reports, so repairs can be delayed
               next step: check that all pods use the same image, then compare their CAs: kubectl quorate certificates list {{ $target }}
         - alert: QuorateRecordReplaced
-          expr: sum(increase(quorate_rules_total{ {{- $of -}} ,rule=~"R27|X04"}[15m])) > 0
+          expr: sum{{ $by }}(increase(quorate_rules_total{ {{- $of -}} ,rule=~"R27|X04"}[15m])) > 0
           labels:
             severity: warning
           annotations:
             summary: "{{ $cluster }}, in the last 15m: another program changed or deleted the cluster record"
             description: |-
               Quorate: restores the record each time
-              next step: exclude the record's ConfigMap from GitOps tools and backup restores, or set quorate.admissionPolicy.enabled to true; the ConfigMap's metadata may name the program: kubectl get configmap {{ $name }}-record --namespace {{ .Release.Namespace }} --output yaml --show-managed-fields
+              next step: exclude the record's ConfigMap from GitOps tools and backup restores, or set quorate.admissionPolicy.enabled to true; the ConfigMap's metadata may name the program: kubectl get configmap {{ $name }}-record --namespace {{ $namespace }} --output yaml --show-managed-fields
         - alert: QuoratePeersSilent
-          expr: max by (replica) (quorate_peers_silent_seconds{ {{- $of -}} }) > 300
+          expr: max by ({{ $and }}replica) (quorate_peers_silent_seconds{ {{- $of -}} }) > 300
           for: 5m
           labels:
             severity: warning
@@ -195,9 +223,9 @@ spec:
             description: |-
               Quorate: keeps etcd running, but may not detect a volume that was rolled back
               next step: check that the pods can reach each other on port 2382, and read the agent's log: kubectl logs {{ $pod }}
-        {{- if or $backup.schedule $backup.continuous }}
+        {{- if or $all $backup.schedule $backup.continuous }}
         - alert: QuorateBackupFailing
-          expr: max(quorate_backup_problem{ {{- $of -}} }) == 1
+          expr: max{{ $by }}(quorate_backup_problem{ {{- $of -}} }) == 1
           for: 5m
           labels:
             severity: critical
@@ -206,11 +234,17 @@ spec:
             description: |-
               Quorate: keeps trying; etcd is not affected
               next step: see the cause and what to do about it: kubectl quorate status {{ $target }}
-        {{- if $backup.continuous }}
+        {{- if or $all $backup.continuous }}
         - alert: QuorateBackupBehind
+          {{- if $all }}
+          expr: |-
+            {{ $continuous }}
+              unless time() - max{{ $by }}(quorate_backup_stored_timestamp_seconds{ {{- $of -}} }) <= 300
+          {{- else }}
           expr: |-
             time() - max(quorate_backup_stored_timestamp_seconds{ {{- $of -}} }) > 300
               or absent(quorate_backup_stored_timestamp_seconds{ {{- $of -}} })
+          {{- end }}
           for: 5m
           labels:
             severity: critical
@@ -220,7 +254,7 @@ spec:
               Quorate: catches up once it can reach etcd and the backup store
               next step: see what holds it up: kubectl quorate status {{ $target }}
         - alert: QuorateBackupUnproven
-          expr: time() - max(quorate_backup_proven_timestamp_seconds{ {{- $of -}} }) > 3600
+          expr: time() - max{{ $by }}(quorate_backup_proven_timestamp_seconds{ {{- $of -}} }) > 3600{{ if $all }} and {{ $continuous }}{{ end }}
           for: 5m
           labels:
             severity: warning
@@ -230,7 +264,7 @@ spec:
               Quorate: keeps trying to verify the backup against a member
               next step: see what holds it up: kubectl quorate status {{ $target }}
         - alert: QuorateBackupDrillFailed
-          expr: max(quorate_backup_drill_failed{ {{- $of -}} }) == 1
+          expr: max{{ $by }}(quorate_backup_drill_failed{ {{- $of -}} }) == 1
           labels:
             severity: warning
           annotations:
@@ -238,11 +272,18 @@ spec:
             description: |-
               Quorate: continues the backup and repeats the test within a day
               next step: see the cause: kubectl quorate status {{ $target }}
-        {{- else }}
+        {{- end }}
+        {{- if or $all (not $backup.continuous) }}
         - alert: QuorateSnapshotOverdue
+          {{- if $all }}
+          expr: |-
+            {{ $scheduled }}
+              unless time() <= max{{ $by }}(quorate_backup_due_timestamp_seconds{ {{- $of -}} })
+          {{- else }}
           expr: |-
             time() > max(quorate_backup_due_timestamp_seconds{ {{- $of -}} })
               or absent(quorate_backup_due_timestamp_seconds{ {{- $of -}} })
+          {{- end }}
           for: 30m
           labels:
             severity: critical
@@ -253,7 +294,7 @@ spec:
               next step: see what holds it up: kubectl quorate status {{ $target }}
         {{- end }}
         - alert: QuorateBackupShrank
-          expr: max(quorate_backup_snapshot_bytes{ {{- $of -}} } > 0) < 0.5 * max(max_over_time(quorate_backup_snapshot_bytes{ {{- $of -}} }[3d]))
+          expr: max{{ $by }}(quorate_backup_snapshot_bytes{ {{- $of -}} } > 0) < 0.5 * max{{ $by }}(max_over_time(quorate_backup_snapshot_bytes{ {{- $of -}} }[3d]))
           labels:
             severity: warning
           annotations:
