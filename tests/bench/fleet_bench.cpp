@@ -6,9 +6,9 @@
 //     fleet_bench [CLUSTERS] [SEED]          default: 1000 clusters, seeds from 1
 //
 // Each command counts as the calls that the adapter makes for it (adapters/kube/store.cpp).
-// Calls without a command count as well: the list at an agent's start, the regular reads of the
-// StatefulSet, and renewals of a lease. Bytes are those of the record as it is stored, without the
-// fields that the API server adds to every object.
+// Calls without a command count as well: the list at an agent's start, the renewals of watches and
+// the reads of two checks, and renewals of a lease. Bytes are those of the record as it is stored,
+// without the fields that the API server adds to every object.
 #include <algorithm>
 #include <cmath>
 #include <cstdint>
@@ -27,8 +27,11 @@ namespace quorate::sim {
 namespace {
 
 constexpr std::uint32_t replicas = 3;
-constexpr double statefulset_looks_per_s = 1.0 / 3;  // of an agent, adapters/kube/watch.cpp
-constexpr std::int64_t renewals_per_ttl = 3;         // adapters/agent/outbox.cpp
+// Of an agent without a backup or clients: the record, the StatefulSet and the CA's Secret.
+constexpr std::uint32_t watches = 3;
+// adapters/kube/watch.cpp, adapters/kube/object_cache.cpp and core/rules/claims.cpp
+constexpr double idle_reads_per_s = 2.0 / 300 + 1.0 / 1'800 + 2.0 / 120;
+constexpr std::int64_t renewals_per_ttl = 3;  // adapters/agent/outbox.cpp
 
 // The load in one second, of all clusters together.
 struct Load {
@@ -161,10 +164,10 @@ int measure(std::uint64_t clusters, std::uint64_t first_seed) {
         if (!run_tape(tape, options).good()) ++failed;
     }
     for (Load& load : seconds)
-        load.reads += static_cast<double>(clusters * replicas) * statefulset_looks_per_s;
+        load.reads += static_cast<double>(clusters * replicas) * idle_reads_per_s;
     nlohmann::json json = {{"clusters", clusters},
                            {"replicas", replicas},
-                           {"open_watches", clusters * replicas},
+                           {"open_watches", clusters * replicas * watches},
                            {"failed", failed}};
     for (const Phase& phase : phases)
         json[phase.name] = phase_json(seconds, phase);

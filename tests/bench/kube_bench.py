@@ -2,7 +2,7 @@
 """Pods of Quorate against pods of bare etcd, on the cluster of tools/e2e-kube; prints one JSON object.
 
     tools/e2e-kube up && tools/image quorate.tar && tools/e2e-kube import quorate.tar
-    tools/e2e-kube run tests/bench/kube_bench.py [--repeat 5] [--replicas 1,3] [--idle-s 180] [--only ready,repair,idle]
+    tools/e2e-kube run tests/bench/kube_bench.py [--repeat 5] [--replicas 1,3] [--idle-s 600] [--idle-clusters 3] [--only ready,repair,idle]
 
 Ratios are medians of alternating runs on this machine; they are targets to look at, never gates. One
 etcd alone waits a random time of up to a second before it elects itself, so that few runs prove nothing
@@ -12,6 +12,9 @@ Namespaces made here are deleted here.
 
 import argparse
 import base64
+import calendar
+import collections
+import contextlib
 import ctypes
 import http.client
 import json
@@ -149,8 +152,8 @@ class Release:
 
 
 class Supervised(Release):
-    def __init__(self, replicas):
-        super().__init__(replicas, [f"{EMBEDDED}.enabled=true",
+    def __init__(self, replicas, values=()):
+        super().__init__(replicas, [*values, f"{EMBEDDED}.enabled=true",
                                     f"controlPlane.statefulSet.highAvailability.replicas={replicas}"])
 
     def formed_in(self):
@@ -169,7 +172,7 @@ class Supervised(Release):
 
     def await_conditions(self):
         """What its forming led to is written some seconds later, and is no cost of a quiet cluster."""
-        for condition in ("Member", "Quorum"):
+        for condition in ("Member", "Quorum", "Problem=False"):
             kubectl("--namespace", self.space, "wait", "pod", "--selector=app.kubernetes.io/instance=q",
                     f"--for=condition=quorate/{condition}", f"--timeout={DEADLINE_S}s")
 
@@ -298,56 +301,77 @@ def formed_then_repaired(release):
     return release.repaired_in()
 
 
-def idle(span_s):
+class WithBackupAndClient(Supervised):
+    """A release that has every kind of Secret."""
+
+    def __init__(self):
+        add = "controlPlane.statefulSet.persistence.add"
+        super().__init__(3, [
+            "quorate.clients={app}", "quorate.backup.continuous=true", "quorate.backup.store=file:///backup",
+            "quorate.backup.credentials=key", f"{add}Volumes[0].name=backup",
+            f"{add}Volumes[0].persistentVolumeClaim.claimName=backups", f"{add}VolumeMounts[0].name=backup",
+            f"{add}VolumeMounts[0].mountPath=/backup"])
+        kubectl("--namespace", self.space, "create", "secret", "generic", "key",
+                "--from-literal=AWS_ACCESS_KEY_ID=unused", "--from-literal=AWS_SECRET_ACCESS_KEY=unused")
+        claim = {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "backups"},
+                 "spec": {"accessModes": ["ReadWriteMany"], "resources": {"requests": {"storage": "1Gi"}}}}
+        subprocess.run(["kubectl", "--namespace", self.space, "create", "--filename=-"], input=json.dumps(claim),
+                       text=True, check=True, capture_output=True)
+
+
+def api_calls(accounts, begun, ended):
+    """From the API server's audit log: the calls in that time by verb and resource, and the open watches."""
+    calls = collections.Counter()
+    watches = set()
+    with open(os.path.join(os.environ["QUORATE_KUBE_HOME"], "audit.log"), encoding="utf-8") as log:
+        for event in map(json.loads, log):
+            if event["user"]["username"] not in accounts:
+                continue
+            if event["verb"] == "watch" and event["stage"] != "ResponseStarted":
+                watches.discard(event["auditID"])
+                continue
+            if event["verb"] == "watch":
+                watches.add(event["auditID"])
+            if begun <= calendar.timegm(time.strptime(event["requestReceivedTimestamp"][:19], "%Y-%m-%dT%H:%M:%S")) <= ended:
+                calls[f"{event['verb']} {event['objectRef']['resource']}"] += 1
+    return calls, len(watches)
+
+
+def idle(span_s, clusters):
     """What a cluster of three costs while nothing happens: calls of the API, memory, processor."""
-    home = os.environ["QUORATE_KUBE_HOME"]
-    release = Supervised(3)
-    try:
-        release.formed_in()
-        release.await_steady()
-        release.await_conditions()
-        agents = release.agents()
+    with contextlib.ExitStack() as stack:
+        releases = [WithBackupAndClient() for _ in range(clusters)]
+        for release in releases:
+            stack.callback(release.end)
+        for release in releases:
+            release.formed_in()
+            release.await_steady()
+            release.await_conditions()
+        agents = [agent for release in releases for agent in release.agents()]
         before = {pid: proc.cpu_s(pid) for agent in agents for pid in agent}
         begun = time.time()
         time.sleep(span_s)  # the measured span itself
         used_s = max(sum(proc.cpu_s(pid) - before[pid] for pid in agent) for agent in agents)
-        ended = time.time()
-        calls = {}
-        watches = set()
-        with open(os.path.join(home, "audit.log"), encoding="utf-8") as log:
-            for line in log:
-                event = json.loads(line)
-                if event["user"]["username"] != release.service_account():
-                    continue
-                verb = event["verb"]
-                if verb == "watch":
-                    if event["stage"] == "ResponseStarted":
-                        watches.add(event["auditID"])
-                    else:
-                        watches.discard(event["auditID"])
-                    continue
-                at = event["requestReceivedTimestamp"]
-                seconds = time.mktime(time.strptime(at[:19], "%Y-%m-%dT%H:%M:%S")) - time.timezone
-                if begun <= seconds <= ended:
-                    calls[verb] = calls.get(verb, 0) + 1
-        writes = sum(calls.get(verb, 0) for verb in ("create", "update", "patch", "delete"))
+        calls, watches = api_calls({release.service_account() for release in releases}, begun, time.time())
+        writes = sum(count for call, count in calls.items() if call.split()[0] not in ("get", "list", "watch"))
         return {
             "span_s": span_s,
-            "api_writes_per_min": {"value": round(writes * 60 / span_s, 2), "target": 1},
-            "api_reads_per_min": round(sum(calls.get(verb, 0) for verb in ("get", "list")) * 60 / span_s, 1),
-            "api_open_watches": {"value": len(watches), "target": 3},
+            "clusters": clusters,
+            "api_calls": calls,
+            "api_calls_per_min": {"value": round(calls.total() * 60 / span_s / clusters, 2), "target": 5},
+            "api_writes": {"value": writes, "target": 0},
+            "api_open_watches": watches / clusters,
             "agent_rss_mib": {"value": round(max(proc.rss_mib(agent[1]) for agent in agents), 1), "target": 40},
             "agent_cpu": {"value": round(used_s / span_s, 4), "target": 0.01},
         }
-    finally:
-        release.end()
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--repeat", type=int, default=5)
     parser.add_argument("--replicas", default="1,3", help="of the clusters that --only ready forms")
-    parser.add_argument("--idle-s", type=int, default=180)
+    parser.add_argument("--idle-s", type=int, default=600)
+    parser.add_argument("--idle-clusters", type=int, default=3)
     parser.add_argument("--only", default="ready,repair,idle")
     options = parser.parse_args()
     only = options.only.split(",")
@@ -359,7 +383,7 @@ def main():
     if "repair" in only:
         result["repair"] = {**ratios(3, options.repeat, formed_then_repaired), "target": 2.0}
     if "idle" in only:
-        result["idle"] = idle(options.idle_s)
+        result["idle"] = idle(options.idle_s, options.idle_clusters)
     json.dump(result, sys.stdout, indent=2)
     print()
 

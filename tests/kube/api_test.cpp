@@ -53,19 +53,17 @@ struct Api : Lifecycle {
 };
 
 // This matters because hundreds of clusters share one host's API server.
-TEST_F(Api, AQuietClusterWatchesOnceAReplicaAndHardlyWrites) {
+TEST_F(Api, AQuietClusterOnlyWatchesAndChecks) {
     form();
-    Asked before;
-    cluster().await("ten reads without a write", [&] {
-        const Asked now = asked();
-        if (now.writes != before.writes) before = now;
-        return now.reads >= before.reads + 10;
-    });
+    cluster().must_kubectl({"wait", "--for=condition=quorate/Problem=False", "pod/q-0", "pod/q-1",
+                            "pod/q-2", "--timeout=180s"});
+    const Asked before = asked();
     expect_writes_for(std::chrono::seconds(60));
     const Asked after = asked();
     EXPECT_LE(after.writes - before.writes, 1);
-    EXPECT_GT(after.reads, before.reads) << "it was counted";
-    EXPECT_LE(after.open_watches, 3U);
+    EXPECT_GT(before.reads, 0) << "it was counted";
+    EXPECT_LE(after.reads - before.reads, 6) << "two checks of each agent, every two minutes";
+    EXPECT_LE(after.open_watches, 9U) << "the record, the StatefulSet and the CA's Secret";
 }
 
 TEST_F(Api, ServerDownForAMinuteChangesNothing) {
