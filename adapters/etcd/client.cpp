@@ -442,9 +442,22 @@ Answer<NextChanges> Client::changes_after(Revision known, Span during) {
 }
 
 Answer<Revision> Client::repeat(const std::vector<Change>& changes, Span deadline) {
+    // The end of a lease deletes all its keys in one revision. etcd limits the operations of a
+    // transaction to 128, but of nested ones only the sum of the lengths along each path [etcd
+    // v3.6.16 server/etcdserver/api/v3rpc/key.go checkTxnRequest]. Three levels take more keys than
+    // fit into a request.
+    constexpr std::size_t flat_max = 128;
+    constexpr std::size_t width = flat_max / 3;
     pb::TxnRequest request;
-    for (const Change& change : changes) {
-        pb::RequestOp& operation = *request.add_success();
+    pb::TxnRequest* middle = nullptr;
+    pb::TxnRequest* inner = &request;
+    for (std::size_t i = 0; i < changes.size(); ++i) {
+        if (changes.size() > flat_max && i % width == 0) {
+            if (i % (width * width) == 0) middle = request.add_success()->mutable_request_txn();
+            inner = middle->add_success()->mutable_request_txn();
+        }
+        const Change& change = changes[i];
+        pb::RequestOp& operation = *inner->add_success();
         if (change.deletes) {
             operation.mutable_request_delete_range()->set_key(change.key);
             continue;

@@ -146,8 +146,9 @@ Result<bool> Repeater::repeat(etcd::Client& target, const News& news) {
         for (; change != end; ++change) {
             see(revisions::key_of(*change), change->record);
             is_verified_ = is_verified_ && is_read_back(target, *change);
+            // Also within a revision, which may have thousands of changes to read back.
+            if (clock::since_boot() >= leases_checked_ + milliseconds(250)) renew_leases(target);
         }
-        if (clock::since_boot() >= leases_checked_ + milliseconds(250)) renew_leases(target);
     }
     return true;
 }
