@@ -53,7 +53,12 @@ class EtcdSource final : public Source {
     }
 
     Result<News> news(Span patience) override {
-        auto answer = client_->changes_after(reached_, std::max(patience, shortest_watch));
+        Span watched = std::max(patience, shortest_watch);
+        auto answer = client_->changes_after(reached_, watched);
+        // A source that is busy, or far away, may not even begin so short a watch.
+        while (std::holds_alternative<Unknown>(answer) &&
+               (watched = watched * 2) <= source_deadline)
+            answer = client_->changes_after(reached_, watched);
         auto* next = std::get_if<etcd::NextChanges>(&answer);
         if (next == nullptr) return failure_of(answer, name_);
         auto* const changes = &next->changes;
