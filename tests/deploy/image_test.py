@@ -108,7 +108,7 @@ class Image(unittest.TestCase):
             found.update({m.name: m.linkname for m in files if m.name.startswith("usr/bin/")})
         self.assertEqual(found, {"usr/bin/etcd": "", "usr/bin/etcdctl": "", "usr/bin/etcdutl": "",
                                  "usr/bin/quorate": "", "usr/bin/kubectl-quorate": "quorate",
-                                 "usr/bin/age": ""})
+                                 "usr/bin/age": "", "usr/bin/rclone": ""})
 
     def test_lists_its_packages_for_scanners(self):
         files = {}
@@ -125,6 +125,7 @@ class Image(unittest.TestCase):
         self.assertEqual(listed["etcd"], ETCD)
         self.assertIn("google.golang.org/grpc", listed, "a module of etcd")
         self.assertIn("age", listed, "a program of Debian")
+        self.assertIn("rclone", listed)
         self.assertNotIn("libgtest-dev", listed, "only tests need it")
         ids = [package["SPDXID"] for package in spdx["packages"]]
         self.assertEqual(len(ids), len(set(ids)))
@@ -155,13 +156,29 @@ class Image(unittest.TestCase):
         with self.assertRaisesRegex(AssertionError, "linked with shared libraries"):
             self.make("dynamic.tar", "--with", QUORATE)
 
-    def test_its_programs_run_from_it_alone(self):
-        tree = self.path / "tree"
+    def unpacked(self, name):
+        """Its files, and the words that run a program among them."""
+        tree = self.path / name
         for files in self.layers():
             files.extractall(tree)
         enter = ["chroot", tree] if os.geteuid() == 0 else ["unshare", "--map-root-user", "chroot", tree]
         if subprocess.run([*enter, "/usr/bin/etcd", "--version"], capture_output=True).returncode != 0:
             self.skipTest("chroot is not permitted here")
+        return tree, enter
+
+    def test_reaches_an_rclone_store_by_the_configuration_in_a_secret(self):
+        tree, enter = self.unpacked("with-rclone")
+        (tree / "run/secret").mkdir()
+        (tree / "run/secret/rclone.conf").write_text("[disk]\ntype = local\n")
+        (tree / "dev").mkdir()
+        (tree / "dev/null").touch()
+        checked = subprocess.run([*enter, "/usr/bin/quorate", "backup", "check", "rclone:disk:/tmp/store"],
+                                 env={"PATH": "/usr/sbin:/usr/bin", "QUORATE_STORE_SECRETS_DIR": "/run/secret"},
+                                 capture_output=True, text=True)
+        self.assertEqual(checked.returncode, 0, checked.stderr)
+
+    def test_its_programs_run_from_it_alone(self):
+        _, enter = self.unpacked("tree")
         version = subprocess.run([*enter, "/usr/bin/quorate", "version"], capture_output=True, text=True)
         self.assertEqual(version.returncode, 0, version.stderr)
         self.assertIn(self.json(self.blob(self.manifest()["config"]))["config"]["Labels"]
