@@ -38,7 +38,7 @@ Result<etcd::Tls> tls_for(const EtcdAccess& access, const fs::path& scratch) {
     if (!present(keys / "ca.crt"))
         return failure_of(FailureCause::input, "has no ca.crt; name another folder with --cert-dir",
                           keys);
-    if (!access.user.empty() && !present(keys / "client.crt") && !present(keys / "ca.key"))
+    if (!present(keys / "client.crt") && !present(keys / "ca.key"))
         return etcd::Tls{keys / "ca.crt", {}, {}};
     const fs::path own = QUORATE_TRY(keys_of_client(keys, scratch));
     return etcd::Tls{own / "ca.crt", own / "client.crt", own / "client.key"};

@@ -31,7 +31,7 @@ Result<Protection> protection_of(const ServingMember& member, std::vector<std::s
 // How to get into an etcd that is named by its address.
 struct EtcdAccess {
     // A directory with ca.crt and either client.crt and client.key, or ca.key, which then signs
-    // such a pair. With a user, ca.crt alone is enough. Empty for http.
+    // such a pair. With ca.crt alone, the client shows no certificate. Empty for http.
     std::string keys;
     std::string user = {};  // empty: the certificate names the user
     std::string password_file = {};

@@ -82,13 +82,25 @@ void forget_closed_home() {
 }
 
 using OpenServer = Result<std::unique_ptr<sql::Connection>>(const std::string& address,
-                                                            const std::string& password);
+                                                            const std::string& password,
+                                                            const sql::TlsFiles& tls);
+
+Result<sql::TlsFiles> tls_files_in(const fs::path& keys) {
+    sql::TlsFiles tls;
+    if (keys.empty()) return tls;
+    if (present(keys / "ca.crt")) tls.ca = keys / "ca.crt";
+    if (present(keys / "client.crt")) tls = {tls.ca, keys / "client.crt", keys / "client.key"};
+    if (tls.any()) return tls;
+    return refused("has neither ca.crt nor client.crt; name another folder with --cert-dir", keys);
+}
+
 Result<std::unique_ptr<Source>> open_server(const MigrationSource& source, OpenServer& open) {
     forget_closed_home();
     const std::string password =
         source.password_file.empty() ? "" : QUORATE_TRY(read_password(source.password_file));
+    const sql::TlsFiles tls = QUORATE_TRY(tls_files_in(source.keys));
     return kine_source(
-        [address = source.place, password, &open] { return open(address, password); },
+        [address = source.place, password, tls, &open] { return open(address, password, tls); },
         "kine in " + source.place.substr(0, source.place.find('?')));
 }
 

@@ -51,13 +51,25 @@ enum class Access { read, write };
 // A file of SQLite, with its -wal beside it; another program may use it meanwhile.
 Result<std::unique_ptr<Connection>> open_sqlite(const std::filesystem::path& file, Access access);
 
+// Each may be empty. With any of them, the server must prove its name, unless the address says how
+// TLS is used.
+struct TlsFiles {
+    std::filesystem::path ca;
+    std::filesystem::path certificate;
+    std::filesystem::path key;
+
+    bool any() const { return !ca.empty() || !certificate.empty(); }
+};
+
 // Servers, by the address that kine is started with: postgres://USER@HOST:PORT/DATABASE?sslmode=...
 // and mysql://USER@HOST:PORT/DATABASE, also mysql://USER@tcp(HOST:PORT)/DATABASE and
 // mysql://USER@unix(SOCKET)/DATABASE. Refused: it holds a password, which other users of the
 // machine could see. `password`: empty: PGPASSWORD or MYSQL_PWD in the environment.
 Result<std::unique_ptr<Connection>> open_postgres(const std::string& address,
-                                                  const std::string& password);
+                                                  const std::string& password,
+                                                  const TlsFiles& tls = {});
 Result<std::unique_ptr<Connection>> open_mariadb(const std::string& address,
-                                                 const std::string& password);
+                                                 const std::string& password,
+                                                 const TlsFiles& tls = {});
 
 }  // namespace quorate::sql

@@ -99,8 +99,9 @@ class MariaDb final : public Connection {
   public:
     explicit MariaDb(std::string address) : address_(std::move(address)) {}
 
-    Result<void> open(const std::string& password) {
-        const auto address = QUORATE_TRY(parse(address_));
+    Result<void> open(const std::string& password, const TlsFiles& tls) {
+        auto address = QUORATE_TRY(parse(address_));
+        if (address.tls.empty() && tls.any()) address.tls = "true";
         const unsigned connect_s = 10;
         const unsigned answer_s = 60;
         MYSQL* connection = mysql_init(nullptr);
@@ -120,6 +121,12 @@ class MariaDb final : public Connection {
             mysql_options(connection, MYSQL_OPT_SSL_ENFORCE, &yes);
         if (address.tls == "true")
             mysql_options(connection, MYSQL_OPT_SSL_VERIFY_SERVER_CERT, &yes);
+        if (address.tls == "true" && !tls.ca.empty())
+            mysql_options(connection, MYSQL_OPT_SSL_CA, tls.ca.c_str());
+        if (address.tls != "false" && !tls.certificate.empty()) {
+            mysql_options(connection, MYSQL_OPT_SSL_CERT, tls.certificate.c_str());
+            mysql_options(connection, MYSQL_OPT_SSL_KEY, tls.key.c_str());
+        }
         const char* from_environment = std::getenv("MYSQL_PWD");
         const auto or_null = [](const std::string& text) {
             return text.empty() ? nullptr : text.c_str();
@@ -229,9 +236,9 @@ class MariaDb final : public Connection {
 }  // namespace
 
 Result<std::unique_ptr<Connection>> open_mariadb(const std::string& address,
-                                                 const std::string& password) {
+                                                 const std::string& password, const TlsFiles& tls) {
     auto database = std::make_unique<MariaDb>(address);
-    QUORATE_TRY(database->open(password));
+    QUORATE_TRY(database->open(password, tls));
     return database;
 }
 

@@ -115,7 +115,7 @@ class Postgres final : public Connection {
   public:
     explicit Postgres(std::string address) : address_(std::move(address)) {}
 
-    Result<void> open(const std::string& password) {
+    Result<void> open(const std::string& password, const TlsFiles& tls) {
         char* error = nullptr;
         const std::unique_ptr<PQconninfoOption, ClosePostgres> options(
             PQconninfoParse(address_.c_str(), &error));
@@ -129,6 +129,11 @@ class Postgres final : public Connection {
             names.push_back(name);
             values.push_back(value);
         };
+        // As kine. Of a name that is given twice, libpq takes the later value.
+        if (tls.any()) set("sslmode", "verify-full");
+        if (!tls.ca.empty()) set("sslrootcert", tls.ca.c_str());
+        if (!tls.certificate.empty()) set("sslcert", tls.certificate.c_str());
+        if (!tls.key.empty()) set("sslkey", tls.key.c_str());
         for (const auto* option = options.get(); option->keyword != nullptr; ++option) {
             const std::string_view name = option->keyword;
             if (option->val != nullptr) set(option->keyword, option->val);
@@ -189,9 +194,10 @@ class Postgres final : public Connection {
 }  // namespace
 
 Result<std::unique_ptr<Connection>> open_postgres(const std::string& address,
-                                                  const std::string& password) {
+                                                  const std::string& password,
+                                                  const TlsFiles& tls) {
     auto database = std::make_unique<Postgres>(address);
-    QUORATE_TRY(database->open(password));
+    QUORATE_TRY(database->open(password, tls));
     return database;
 }
 
