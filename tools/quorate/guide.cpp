@@ -93,11 +93,10 @@ Guide guide_to_quorate() {
 Guide guide_to_plugin() {
     return {
         .purpose = "Shows and changes an etcd that Quorate runs in Kubernetes. Helm installs it, and "
-                   "changes its size and its settings. To move in from kine or another etcd, see "
-                   "docs/kubernetes/migrate.md.",
+                   "changes its size and its settings.",
         .groups = {
             {"See what is going on",     {"status", "wait", "members", "explain", "report", "log", "check", "usage"}},
-            {"Bring your data",          {"adopt"}},
+            {"Bring your data",          {"adopt", "migrate"}},
             {"Connect programs",         {"client", "auth", "certificates"}},
             {"Change a running cluster", {"pause", "resume", "resize", "policy", "upgrade", "abort"}},
             {"Back up and get back",     {"backup", "restore", "recover", "set-aside"}},
@@ -112,6 +111,7 @@ Guide guide_to_plugin() {
             {"log", "log -n db --replica etcd-0"},
             {"set-aside purge", "set-aside purge -n db --older-than 7d"},
             {"adopt plan", "adopt plan -n apisix apisix-etcd"},
+            {"migrate plan", "migrate plan postgres://kine@pg.example.com/kubernetes -n db"},
             {"resize", "resize -n db --storage 20Gi"},
             {"restore plan", "restore plan s3://backups/prod -n db --kube-namespace shop"}},
         .synonyms = {
@@ -123,7 +123,6 @@ Guide guide_to_plugin() {
             {"set", "set the Helm values under quorate.settings"},
             {"backup enable", "set the Helm values under quorate.backup"},
             {"backup disable", "set the Helm values under quorate.backup"},
-            {"migrate", "restore a snapshot of the old etcd, or let the chart move kine's data; see docs/kubernetes/migrate.md"},
             {"completion", "kubectl's own completion covers this plugin, with kubectl_complete-quorate in PATH; see docs/reference/commands.md"},
             {"up", "run helm install"}, {"install", "run helm install"},
             {"remove", "run helm uninstall; for the volumes, see docs/kubernetes/operate.md"},

@@ -6,6 +6,7 @@
 
 #include <cerrno>
 #include <cstdlib>
+#include <sstream>
 
 #include "adapters/backup/spool.hpp"
 #include "adapters/base/files.hpp"
@@ -269,6 +270,14 @@ void name_servers(const machine::Layout& layout) {
             "their names: " +
             all.caveat;
     use_replica_names(std::move(all));
+}
+
+agent::Prompt prompt_of_pod(const machine::Layout& layout) {
+    std::istringstream lines(read_file(layout.pod()).value_or(std::nullopt).value_or(""));
+    std::string pod;
+    std::string home;
+    lines >> pod >> home;
+    return agent::prompt_of(home);
 }
 
 std::string subject_of(const machine::Layout& layout) {

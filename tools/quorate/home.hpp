@@ -8,6 +8,7 @@
 #include "adapters/base/result.hpp"
 #include "adapters/kube/pod_paths.hpp"
 #include "adapters/machine/home.hpp"
+#include "adapters/status/prompt.hpp"
 #include "tools/cli/failure.hpp"
 
 namespace quorate::cli {
@@ -73,6 +74,9 @@ std::filesystem::path newest_spool(const machine::Layout& layout);
 
 // From now on, output names the replicas by their servers (tools/cli/replica_names.hpp).
 void name_servers(const machine::Layout& layout);
+
+// In a pod. Most next steps need kubectl, and it prints what a command in a pod reports.
+agent::Prompt prompt_of_pod(const machine::Layout& layout);
 
 // What a person starts and stops here: "this server", or "the cluster" under `up`.
 std::string subject_of(const machine::Layout& layout);

@@ -15,6 +15,8 @@
 #include "adapters/etcd/client.hpp"
 #include "adapters/http/client.hpp"
 #include "adapters/http/server.hpp"
+#include "adapters/kube/pod_paths.hpp"
+#include "adapters/migration/state.hpp"
 #include "adapters/places/pod/adoption.hpp"
 #include "adapters/places/pod/identity.hpp"
 #include "adapters/process/child.hpp"
@@ -82,6 +84,20 @@ class FirstProcess {
         return agent;
     }
 
+    static process::KeptProgram migration_program() {
+        process::KeptProgram program{
+            "the process of the migration", own_program(), {"migrate", "run"}, whole_environment()};
+        program.may_exit = true;
+        return program;
+    }
+
+    // It does not run in the agent, so that it outlasts a restart of that.
+    void tend_migration() {
+        migration_.allow_start(
+            !is_ending_ && agent_has_started() &&
+            present(migration::MigrationFiles(kube::pod_migration_dir).request()));
+    }
+
     void before_start() {
         ::unlink(socket_.c_str());
         started_at_ = clock::since_boot();
@@ -123,7 +139,7 @@ class FirstProcess {
 
     void end(int code) {
         exit_code_ = code;
-        loop_.stop();
+        migration_.leave([this] { loop_.stop(); });
     }
 
     void on_signal(int number) {
@@ -133,17 +149,20 @@ class FirstProcess {
             return;
         }
         is_ending_ = true;
+        migration_.leave([] {});  // it opens the old store again
         if (!agent_.running()) return etcd_runs() ? let_next_agent_stop_etcd() : end(0);
         agent_got_sigterm_ = true;
         agent_.signal(number);
     }
 
-    // The exit status of the agent is left to its Child.
+    // The exit status of the agent and of the migration is left to their Child.
     void reap_orphans() {
         for (;;) {
             siginfo_t ended{};
             if (::waitid(P_ALL, 0, &ended, WEXITED | WNOHANG | WNOWAIT) != 0) return;
-            if (ended.si_pid == 0 || ended.si_pid == agent_.pid()) return;
+            if (ended.si_pid == 0 || ended.si_pid == agent_.pid() ||
+                ended.si_pid == migration_.pid())
+                return;
             ::waitpid(ended.si_pid, nullptr, 0);
         }
     }
@@ -165,6 +184,7 @@ class FirstProcess {
             silent_since_.reset();
             agent_.signal(SIGKILL);
         }
+        tend_migration();
         tick_timer_.set(server_ && !is_ending_ ? seconds(1) : milliseconds(100),
                         [this] { tick(); });
     }
@@ -225,6 +245,7 @@ class FirstProcess {
     Signals signals_{loop_, {SIGCHLD, SIGTERM, SIGINT, SIGHUP, SIGUSR1, SIGUSR2}};
     Timer tick_timer_{loop_};
     process::Keeper agent_;
+    process::Keeper migration_{loop_, migration_program(), {.warn = warn_}};
     std::unique_ptr<http::Server> server_;
     http::Client agent_client_;
     Instant started_at_;

@@ -93,9 +93,43 @@ release: {{ include "quorate.name" . }}
 {{- else if or (eq $first "") (eq $first "database.embedded") -}}
 {{- fail "controlPlane.backingStore: these values select vCluster's embedded database (SQLite), which Quorate does not run; set only controlPlane.backingStore.etcd.embedded.enabled: true, and etcd will import any SQLite data on the volume" -}}
 {{- else if not (has $first (list "etcd.embedded" "etcd.deploy")) -}}
-{{- fail (printf "controlPlane.backingStore.%s.enabled: another program runs this store, so this chart has nothing to install; set it to false to use Quorate's etcd. That etcd starts empty; to migrate your data, see docs/migration.md#into-kubernetes" $first) -}}
+{{- fail (printf "controlPlane.backingStore.%s.enabled: another program runs this store, so this chart has nothing to install; set it to false to use Quorate's etcd. That etcd starts empty; to migrate your data, keep the other values, and run kubectl quorate migrate plan" $first) -}}
 {{- end -}}
 {{- $first -}}
+{{- end -}}
+
+{{/* The external stores that the values still name, as JSON: the default source of `kubectl quorate migrate`. It goes
+     into a ConfigMap, so it has no password. */}}
+{{- define "quorate.externalStores" -}}
+{{- $stores := list -}}
+{{- with (.Values.controlPlane.backingStore.etcd.external | default dict) -}}
+{{- if .endpoint -}}
+{{- $files := pick (.tls | default dict) "caFile" "certFile" "keyFile" -}}
+{{- $address := splitList "," .endpoint | first -}}
+{{- if not (contains "://" $address) -}}
+{{- $address = print (ternary "http://" "https://" (empty (compact (values $files)))) $address -}}
+{{- end -}}
+{{- $stores = append $stores (set $files "address" $address) -}}
+{{- end -}}
+{{- end -}}
+{{- with (.Values.controlPlane.backingStore.database.external | default dict) -}}
+{{- if .dataSource -}}
+{{- $address := regexReplaceAll "(ssl)?password=[^&]*&?" .dataSource "" | trimSuffix "&" | trimSuffix "?" -}}
+{{- $address = regexReplaceAll "^([a-z]+://[^:@/]*):.*@" $address "${1}@" -}}
+{{- $stores = append $stores (set (pick . "caFile" "certFile" "keyFile") "address" $address) -}}
+{{- end -}}
+{{- end -}}
+{{- if $stores }}{{ toJson $stores }}{{ end -}}
+{{- end -}}
+
+{{/* The ports of those stores, separated by spaces. */}}
+{{- define "quorate.externalPorts" -}}
+{{- $ports := list -}}
+{{- range include "quorate.externalStores" . | default "[]" | fromJsonArray -}}
+{{- $usual := get (dict "postgres" "5432" "postgresql" "5432" "mysql" "3306") (regexFind "^[a-z]+" .address) | default "2379" -}}
+{{- $ports = append $ports (regexFind ":[0-9]+([)/?]|$)" .address | regexFind "[0-9]+" | default $usual) -}}
+{{- end -}}
+{{- join " " (uniq $ports) -}}
 {{- end -}}
 
 {{/* "true" while the content of the deployed etcd moves to the embedded one, or could go back. */}}

@@ -16,6 +16,10 @@ data:
   begin-from.json: |
     {{- include "quorate.beginVariables" . | nindent 4 }}
   {{- end }}
+  {{- with include "quorate.externalStores" . }}
+  # For kubectl quorate migrate.
+  external-stores.json: {{ quote . }}
+  {{- end }}
   {{- with .Values.quorate.clients }}
   # The agents reread this file too.
   clients: {{ join " " . | quote }}

@@ -101,6 +101,13 @@ spec:
         - port: {{ . }}
         {{- end }}
     {{- end }}
+    {{- with include "quorate.externalPorts" $ }}
+    # The external store that is migrated.
+    - ports:
+        {{- range splitList " " . }}
+        - port: {{ . }}
+        {{- end }}
+    {{- end }}
     {{- if and (or $backup.schedule $backup.continuous) (hasPrefix "s3://" $backup.store) (not $backup.credentials) }}
     # The credentials of the node's role, and those of EKS Pod Identity.
     - ports: [{port: 80}]

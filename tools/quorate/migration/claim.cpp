@@ -71,6 +71,7 @@ bool migration_runs(const machine::Layout& layout) {
 
 Result<void> share_phase(const machine::Layout& layout, const migration::MigrationState& state,
                          MigrationPhase phase, Claiming claiming) {
+    if (is_pod(layout)) return {};
     MigrationClaim own = QUORATE_TRY(own_claim(layout, state, phase));
     own.runs = true;
     return change_claim(layout, [&](const ClaimOrNone& now) -> Result<ClaimOrNone> {
@@ -86,6 +87,7 @@ Result<void> share_phase(const machine::Layout& layout, const migration::Migrati
 }
 
 Result<void> share_result(const machine::Layout& layout, const migration::MigrationState& state) {
+    if (is_pod(layout)) return {};
     const bool awaits_switch = state.phase == MigrationPhase::done &&
                                migration::ClientSwitch(layout.cluster()).is_unfinished();
     const MigrationClaim own = QUORATE_TRY(

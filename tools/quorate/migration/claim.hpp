@@ -1,6 +1,7 @@
 // A migration into servers is kept by one of them: that one has the plan, the source's credentials
 // and the process. Its claim is in the SharedConfig. So no second migration begins, every server
-// knows of this one, and another can end it when its keeper is lost.
+// knows of this one, and another can end it when its keeper is lost. In pods there is no claim,
+// because replica 0 always keeps the migration.
 #pragma once
 
 #include <optional>

@@ -113,7 +113,22 @@ std::string command_to_reopen(const std::string& source) {
 }
 
 migration::MigrationFiles migration_files(const machine::Layout& layout) {
-    return migration::MigrationFiles(layout.cluster());
+    return migration::MigrationFiles(is_pod(layout) ? kube::pod_migration_dir : layout.cluster());
+}
+
+std::filesystem::path migration_workplace(const machine::Layout& layout) {
+    return is_pod(layout) ? kube::pod_migration_dir : layout.root();
+}
+
+std::string migrate_command(const machine::Layout& layout, const std::string& verb,
+                            const std::string& flags) {
+    if (!is_pod(layout)) return "quorate migrate " + verb + flags + in_dir(layout);
+    const agent::Prompt prompt = prompt_of_pod(layout);
+    std::string command =
+        "kubectl quorate migrate " + verb + flags + " --statefulset " + prompt.statefulset;
+    for (const std::string& word : prompt.flags)
+        command += " " + word;
+    return command;
 }
 
 std::optional<MigrationReport> unfinished_migration(const machine::Layout& layout) {
@@ -130,14 +145,14 @@ std::optional<MigrationReport> unfinished_migration(const machine::Layout& layou
     // Under sudo, --then runs as root. The kept command is in a file that the service can write.
     if (!then.empty() && (!layout.is_of_up() || caller_of_sudo())) then = "YOUR-COMMAND";
     const std::string apply =
-        "quorate migrate apply --approve " + as_word(state->token) + in_dir(layout);
+        migrate_command(layout, "apply", " --approve " + as_word(state->token));
     MigrationReport report{state->source.place,
                            state->phase,
                            state->revision,
                            false,
                            state->result.message,
                            apply + (then.empty() ? "" : " --then " + as_word(then)),
-                           "quorate migrate abort" + in_dir(layout)};
+                           migrate_command(layout, "abort")};
     if (state->phase == MigrationPhase::done && !(request && request->aborts)) {
         if (!clients.is_unfinished()) return std::nullopt;
         report.go_back += " --approve " + as_word(state->token);
@@ -147,7 +162,7 @@ std::optional<MigrationReport> unfinished_migration(const machine::Layout& layou
                                     "write; if you have switched them yourself, run: " +
                                         apply;
         if (report.runs) report.go_on.clear();
-    } else if (request && !running_server(layout)) {
+    } else if (request && !is_pod(layout) && !running_server(layout)) {
         report.step = subject_of(layout) + " is not running";
         report.go_on = start_command(layout);
     } else if (request) {

@@ -24,8 +24,13 @@ struct MigrationReport {
     std::string server = {};  // on which they must be typed; empty: here
 };
 
-// The files in which the server of this directory keeps its migration.
+// The files in which the server of this directory, or this pod, keeps its migration.
 migration::MigrationFiles migration_files(const machine::Layout& layout);
+// Has room for copies of a database.
+std::filesystem::path migration_workplace(const machine::Layout& layout);
+// As it must be typed for this cluster. `flags` begins with a space.
+std::string migrate_command(const machine::Layout& layout, const std::string& verb,
+                            const std::string& flags = "");
 
 // The report on a migration that another server keeps, also after it is done.
 MigrationReport report_of(const machine::Layout& layout, const OthersMigration& other);

@@ -124,7 +124,10 @@ Result<std::unique_ptr<questions::Line>> LocalRemote::line_to(Ordinal replica) c
 }
 
 std::unique_ptr<LocalRemote> local_remote(const std::string& dir) {
-    const machine::Layout layout = home_at(dir);
+    return local_remote(home_at(dir));
+}
+
+std::unique_ptr<LocalRemote> local_remote(const machine::Layout& layout) {
     if (is_pod(layout)) return std::make_unique<PodRemote>(layout);
     return std::make_unique<ServerRemote>(layout);
 }

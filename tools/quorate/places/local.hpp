@@ -31,6 +31,7 @@ class LocalRemote : public Remote {
 
 // The Remote of this directory, which need not exist.
 std::unique_ptr<LocalRemote> local_remote(const std::string& dir);
+std::unique_ptr<LocalRemote> local_remote(const machine::Layout& layout);
 
 // Names a cluster by --dir.
 std::unique_ptr<Locator> directory_locator();

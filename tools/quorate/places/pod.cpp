@@ -1,7 +1,6 @@
 #include "tools/quorate/places/pod.hpp"
 
 #include <cstdlib>
-#include <sstream>
 
 #include "adapters/base/files.hpp"
 #include "adapters/base/replica_name.hpp"
@@ -13,6 +12,7 @@
 #include "adapters/status/claims.hpp"
 #include "tools/quorate/clients/clients.hpp"
 #include "tools/quorate/home.hpp"
+#include "tools/quorate/migration/report.hpp"
 #include "tools/quorate/remote/certificates.hpp"
 #include "tools/quorate/remote/member.hpp"
 #include "tools/quorate/restore/restores.hpp"
@@ -57,16 +57,13 @@ questions::ReplicaFiles PodRemote::files_of(Ordinal replica) const {
             .fetch_ca = [] { return pod::take_ca(kube::pod_pki_dir); }};
 }
 
-std::filesystem::path PodRemote::migration_folder() const { return kube::pod_data_dir; }
-
-// Most next steps need kubectl, and it prints what a command in a pod reports.
-agent::Prompt PodRemote::prompt() const {
-    std::istringstream lines(read_file(layout().pod()).value_or(std::nullopt).value_or(""));
-    std::string pod;
-    std::string home;
-    lines >> pod >> home;
-    return agent::prompt_of(home);
+// A migration that the chart's values ask for has its files in the root of the volume.
+std::filesystem::path PodRemote::migration_folder() const {
+    const migration::MigrationFiles planned = migration_files(layout());
+    return present(planned.state()) ? planned.folder() : kube::pod_data_dir;
 }
+
+agent::Prompt PodRemote::prompt() const { return prompt_of_pod(layout()); }
 
 std::string PodRemote::command_to_check_store(const std::string&) const {
     std::string command = "kubectl quorate backup check";

@@ -25,6 +25,7 @@ void add_verbs(const Verb& program) {
     add_abort(program, kubectl_locator);
     add_members(program);
     kubectl::add_adopt(program);
+    kubectl::add_migrate(program);
     add_explain(program, kubectl_locator);
     add_report(program, kubectl_locator);
     add_log(program, kubectl_locator);

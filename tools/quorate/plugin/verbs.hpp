@@ -7,6 +7,7 @@ namespace quorate::cli::kubectl {
 
 void add_adopt(const Verb& program);
 void add_members(const Verb& program);
+void add_migrate(const Verb& program);
 void add_policy(const Verb& program);
 void add_pause(const Verb& program);  // and resume
 void add_resize(const Verb& program);

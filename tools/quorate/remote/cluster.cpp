@@ -1,6 +1,7 @@
 #include "tools/quorate/remote/cluster.hpp"
 
 #include <fcntl.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -299,10 +300,16 @@ Result<std::unique_ptr<questions::Line>> Cluster::line_to(const Pod& pod) const 
          [name = pod.name](const std::string& errors) { return why_line_ended(errors, name); }}));
 }
 
-Failure Cluster::become(const Pod& pod, const Words& command) const {
+Failure Cluster::become(const Pod& pod, const Words& command, const std::string& input) const {
     if (const std::string trouble = trouble_of(pod.object); !trouble.empty())
         return {FailureKind::unavailable, trouble, pod.name};
-    Words words = exec_words(pod, command, false);
+    if (!input.empty()) {
+        const FileDescriptor memory(::memfd_create("input", MFD_CLOEXEC));
+        if (::pwrite(memory.get(), input.data(), input.size(), 0) != std::ssize(input) ||
+            ::dup2(memory.get(), STDIN_FILENO) < 0)
+            return failed("pass input to", errno, kubectl_.front()).value();
+    }
+    Words words = exec_words(pod, command, !input.empty());
     words.insert(words.begin(), kubectl_.begin(), kubectl_.end());
     std::vector<char*> arguments;
     for (std::string& word : words)

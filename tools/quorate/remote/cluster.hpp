@@ -78,8 +78,8 @@ class Cluster {
     // To `quorate answer` in the agent's container.
     Result<std::unique_ptr<questions::Line>> line_to(const Pod& pod) const;
     // Becomes the `kubectl exec` of it, which passes on all output and the exit code. Returns only
-    // when that is not possible.
-    Failure become(const Pod& pod, const Words& command) const;
+    // when that is not possible. The program reads `input`, which is in no file and no argument.
+    Failure become(const Pod& pod, const Words& command, const std::string& input = {}) const;
     // The whole command line of an exec that passes on its standard input.
     Words exec_command(const Pod& pod, const Words& command) const;
     // As exec; the program reads the file as its standard input, and has this much time. A

@@ -15,6 +15,7 @@
 #include "adapters/migration/run.hpp"
 #include "adapters/places/machine/generations.hpp"
 #include "adapters/places/machine/setup.hpp"
+#include "adapters/places/pod/adoption.hpp"
 #include "adapters/revisions/snapshot_writer.hpp"
 #include "adapters/servers/local_files.hpp"
 #include "adapters/status/findings.hpp"
@@ -23,7 +24,7 @@
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/migration/claim.hpp"
 #include "tools/quorate/migration/report.hpp"
-#include "tools/quorate/places/server.hpp"
+#include "tools/quorate/places/local.hpp"
 #include "tools/quorate/remote/agents.hpp"
 #include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/remote/operation.hpp"
@@ -53,7 +54,7 @@ class RunningCluster final : public migration::MigrationTarget {
         return refused(
             "a client has written to this cluster since the migration was interrupted, and a new "
             "copy would overwrite those writes; stop the client, then set its writes aside with: " +
-                cluster_->command("migrate abort"),
+                migrate_command(layout_, "abort"),
             layout_.root());
     }
 
@@ -159,7 +160,7 @@ class RunningCluster final : public migration::MigrationTarget {
             return Ended{{TaskOutcome::needs_copy},
                          source.name() +
                              ": has a change that no single request can repeat, such as a deletion "
-                             "of more than 128 keys"};
+                             "of keys whose names exceed 1.5 MiB"};
         const Span took = clock::since_boot() - began;
         if (state_.phase == MigrationPhase::following) {
             repeater_->renew_leases(*leader_);
@@ -274,6 +275,9 @@ class RunningCluster final : public migration::MigrationTarget {
             if (is_over) return {};
         }
         if (stop_requested()) return unavailable("the migration was interrupted", "");
+        if (polling.cluster_has_stopped() && is_pod(layout_))
+            return unavailable("its agent has stopped; see " + cluster_->command("status"),
+                               "pod 0");
         if (polling.cluster_has_stopped())
             return unavailable("is not running; start it: " + start_command(layout_),
                                layout_.root());
@@ -368,9 +372,9 @@ class RunningCluster final : public migration::MigrationTarget {
     const machine::Layout& layout_;
     const migration::MigrationRequest& request_;
     migration::MigrationState& state_;
-    const migration::MigrationFiles files_{layout_.cluster()};
+    const migration::MigrationFiles files_ = migration_files(layout_);
     const migration::ClientSwitch switch_{files_.folder()};
-    const std::unique_ptr<ServerRemote> cluster_ = std::make_unique<ServerRemote>(layout_);
+    const std::unique_ptr<Remote> cluster_ = local_remote(layout_);
     const Ordinal seed_ = migration_replica(layout_);
     std::optional<migration::Repeater> repeater_;
     std::shared_ptr<etcd::Client> leader_;
@@ -454,6 +458,7 @@ class RequestedMigration {
                           "the process of the migration ended unexpectedly " +
                               std::to_string(starts_max) + " times; see " +
                               (layout_.is_of_up() ? layout_.server_log().string()
+                               : is_pod(layout_)  ? "the log of pod 0"
                                                   : "the log of this server"));
         return result(FailureCause::other, ended.error());
     }
@@ -462,7 +467,7 @@ class RequestedMigration {
         if (state_.phase == MigrationPhase::switching) return {};
         // If the clients have moved by themselves, the source must stay closed.
         if (state_.phase == MigrationPhase::closing)
-            if (const auto member = ServerRemote(layout_).member(MemberChoice::leader))
+            if (const auto member = local_remote(layout_)->member(MemberChoice::leader))
                 return cluster_.must_have_no_client_writes(*member->client);
         if (may_be_closed(state_)) return {};
         migration::Source& opened = *QUORATE_TRY(source());
@@ -502,11 +507,22 @@ class RequestedMigration {
     const machine::Layout& layout_;
     const migration::MigrationRequest& request_;
     migration::MigrationState& state_;
-    const migration::MigrationFiles files_{layout_.cluster()};
-    const Scratch scratch_{scratch_path(layout_.root(), "migration")};
+    const migration::MigrationFiles files_ = migration_files(layout_);
+    const Scratch scratch_{scratch_path(migration_workplace(layout_), "migration")};
     std::unique_ptr<migration::Source> source_;
     RunningCluster cluster_{layout_, request_, state_};
 };
+
+// Only the agent knows the quota, which it derives from the size of the volume.
+Result<agent::Seed> seed_in_pod(const machine::Layout& layout) {
+    const auto cluster = local_remote(layout);
+    const auto own = QUORATE_TRY(cluster->ask(Ordinal{0}, questions::Status{}));
+    if (!own) return unavailable("is still starting; see " + cluster->command("status"), "pod 0");
+    const bool is_owners = !pod::variable(pod::owners_etcd_variable).empty();
+    const Bytes quota = own->self.agent.value_or(agent::AgentReport{}).quota;
+    return agent::Seed{
+        {kube::pod_data_dir}, quota == Bytes{} ? Bytes{UINT64_MAX} : quota, !is_owners, is_owners};
+}
 
 }  // namespace
 
@@ -531,6 +547,7 @@ Ordinal migration_replica(const machine::Layout& layout) {
 }
 
 Result<agent::Seed> migration_seed(const machine::Layout& layout) {
+    if (is_pod(layout)) return seed_in_pod(layout);
     const machine::Setup setup = QUORATE_TRY(kept_setup(layout));
     return agent::Seed{{layout.replica(migration_replica(layout))},
                        agent::quota_in_force(agent::extra_arguments_of(setup.choices)),
@@ -547,7 +564,7 @@ Result<void> must_be_empty(const machine::Layout& layout, const ServingMember& m
         std::string(
             "already contains keys, which the migration would overwrite; use an empty cluster") +
             (layout.is_of_up() ? ": quorate up --dir ANOTHER" : ""),
-        layout.root());
+        is_pod(layout) ? prompt_of_pod(layout).statefulset : layout.root().string());
 }
 
 }  // namespace quorate::cli

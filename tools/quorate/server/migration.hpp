@@ -1,6 +1,6 @@
-// The process that carries out a request of `migrate apply` or `migrate abort` on a machine.
-// The server starts it as `quorate migrate run` while there is a request, also
-// after a kill.
+// The process that carries out a request of `migrate apply` or `migrate abort`. The server, or the
+// first process of a pod, starts it as `quorate migrate run` while there is a request, also after a
+// kill.
 #pragma once
 
 #include "adapters/machine/layout.hpp"
@@ -15,7 +15,7 @@ namespace quorate::cli {
 // or deleted.
 Result<void> serve_migration_request(const machine::Layout& layout);
 
-// The replica that gets the copy: the one that this server runs.
+// The replica that gets the copy: the one that this server runs, or replica 0 in pods.
 Ordinal migration_replica(const machine::Layout& layout);
 Result<agent::Seed> migration_seed(const machine::Layout& layout);
 

@@ -1,6 +1,7 @@
 // quorate migrate: takes over the content of another store, with all its revisions, while that
 // store goes on to serve. `plan` shows what comes; `apply` needs the token of exactly that plan.
-// `apply` and `abort` only ask and watch (migration/on_machine.hpp); `apply` also runs --then.
+// `apply` and `abort` only ask and watch (server/migration.hpp); `apply` also runs --then. In
+// Kubernetes, plugin/migrate.cpp runs these verbs in pod 0.
 #include <iostream>
 #include <nlohmann/json.hpp>
 
@@ -16,7 +17,7 @@
 #include "tools/quorate/accept_loss.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/migration/report.hpp"
-#include "tools/quorate/places/server.hpp"
+#include "tools/quorate/places/local.hpp"
 #include "tools/quorate/print/output.hpp"
 #include "tools/quorate/remote/last_words.hpp"
 #include "tools/quorate/remote/operation.hpp"
@@ -34,12 +35,12 @@ struct MigrateArguments {
     std::string token;
     std::string then;
     Result<migration::SwitchCommand> then_shell;
-    migration::MigrationSource source;
+    SourceArguments named;
 };
 
 // After the switch, by `abort SOURCE` or by hand. False also when the source is gone.
 bool source_is_reopened(const machine::Layout& layout, const migration::MigrationState& state) {
-    const Scratch scratch(scratch_path(layout.root(), "migration"));
+    const Scratch scratch(scratch_path(migration_workplace(layout), "migration"));
     const auto source = open_source(state.source, scratch.path());
     return source && !(*source)->is_closed().value_or(true);
 }
@@ -51,6 +52,8 @@ class MigrationCommand {
 
     Result<void> apply() {
         if (!arguments_.then_shell) return tl::unexpected(arguments_.then_shell.error());
+        if (!arguments_.then.empty())
+            QUORATE_TRY(must_not_be_in_a_pod(layout_, "switch the clients after this command"));
         QUORATE_TRY(must_own(layout_));
         QUORATE_TRY(must_run(layout_));
         // After one that is done, the cluster may have been emptied for the next.
@@ -60,22 +63,20 @@ class MigrationCommand {
             return finish_for_lost_keeper(*other);
         const auto state = QUORATE_TRY(as_input(planned()));
         if (is_taken_over(state) || state.token != arguments_.token)
-            return failure_of(
-                FailureCause::refusal,
-                "the plan id does not match the latest plan; run quorate migrate plan");
+            return failure_of(FailureCause::refusal,
+                              std::string("the plan id does not match the latest plan; run ") +
+                                  (is_pod(layout_) ? "kubectl " : "") + "quorate migrate plan");
         if (!arguments_.then.empty()) {
             auto lock = QUORATE_TRY(with_cause(FailureCause::refusal, clients_.attend()));
             attendance_.emplace(std::move(lock));
         }
         const auto running = files_.read_request().value_or(std::nullopt);
         if (running && running->aborts)
-            return failure_of(FailureCause::refusal,
-                              "this migration is being aborted; see quorate migrate "
-                              "status" +
-                                  in_dir(layout_));
+            return failure_of(FailureCause::refusal, "this migration is being aborted; see " +
+                                                         migrate_command(layout_, "status"));
         if (state.phase == MigrationPhase::done) return switch_when_done(state);
         // A request without --then would not wait for this command.
-        const bool joins = running && arguments_.source.accepted_losses.empty() &&
+        const bool joins = running && arguments_.named.source.accepted_losses.empty() &&
                            (!attendance_ || !running->then.empty());
         QUORATE_TRY(joins ? watch(running->id) : ask_and_watch(false));
         if (!attendance_ || has_switched_) return {};
@@ -134,9 +135,12 @@ class MigrationCommand {
     }
 
     Result<migration::MigrationState> planned() const {
-        QUORATE_TRY(must_not_be_in_a_pod(layout_, "configure the migration in the Helm values"));
         auto state = QUORATE_TRY(files_.read_state());
         if (state) return std::move(*state);
+        if (is_pod(layout_))
+            return refused(
+                "has no migration plan; run " + migrate_command(layout_, "plan", " SOURCE"),
+                "pod 0");
         return refused(
             std::string("has no migration plan; run quorate migrate plan") +
                 (layout_.is_of_up() ? "" : " here, or go to the server on which you ran it"),
@@ -148,7 +152,7 @@ class MigrationCommand {
                                             arguments_.token,
                                             aborts,
                                             arguments_.then,
-                                            arguments_.source.accepted_losses,
+                                            arguments_.named.source.accepted_losses,
                                             arguments_.timeout,
                                             {},
                                             {}};
@@ -161,13 +165,13 @@ class MigrationCommand {
     }
 
     Result<void> watch(OperationId id) {
-        const LastWords words("stopped watching; the cluster goes on: see quorate migrate status" +
-                              in_dir(layout_));
+        const LastWords words("stopped watching; the cluster goes on: see " +
+                              migrate_command(layout_, "status"));
         const migration::FolderChanges changes(files_.folder());
         Result<bool> switched = false;
         for (;; changes.await(seconds(1))) {
             // In this order, because the result is saved before the request is deleted.
-            const bool is_served = must_run(layout_) || is_held(files_.lock());
+            const bool is_served = is_pod(layout_) || must_run(layout_) || is_held(files_.lock());
             const auto request = files_.read_request();
             const auto state = QUORATE_TRY(planned());
             if (!request) return tl::unexpected(request.error());
@@ -225,8 +229,8 @@ class MigrationCommand {
             }
         if (std::exchange(printed_wait_, state.waits_for) != state.waits_for &&
             !printed_wait_.empty())
-            std::cerr << "waiting: " << printed_wait_ << "; see quorate status" << in_dir(layout_)
-                      << std::endl;
+            std::cerr << "waiting: " << printed_wait_ << "; see "
+                      << local_remote(layout_)->command("status") << std::endl;
     }
 
     Result<void> print_result(const migration::MigrationResult& result) const {
@@ -244,8 +248,12 @@ class MigrationCommand {
     }
 
     void print_where_clients_connect() const {
-        const auto status = ServerRemote(layout_).status();
-        if (status) std::cout << "clients connect to " << endpoints_of(*status) << "\n";
+        const auto status = local_remote(layout_)->status();
+        if (status) std::cout << "clients connect to " << endpoints_of(*status) << std::endl;
+        if (is_pod(layout_)) {
+            std::cout << "for their certificates, see docs/kubernetes/clients.md" << std::endl;
+            return;
+        }
         std::cout << "what they need for that is in " << layout_.client_env().string() << std::endl;
         if (layout_.is_of_up())
             std::cout << "quorate up does not start at boot; for a control plane, migrate into "
@@ -284,7 +292,7 @@ class MigrationCommand {
 
     const MigrateArguments& arguments_;
     const machine::Layout layout_ = home_at(arguments_.dir);
-    const migration::MigrationFiles files_{layout_.cluster()};
+    const migration::MigrationFiles files_ = migration_files(layout_);
     const migration::ClientSwitch clients_{files_.folder()};
     std::optional<machine::FileLock> attendance_;  // only with --then
     std::string printed_wait_;
@@ -307,6 +315,10 @@ Result<void> status(const MigrateArguments& arguments) {
         return {};
     }
     const auto state = QUORATE_TRY(files.read_state());
+    if (!state && is_pod(layout)) {
+        std::cout << "no migration was planned" << std::endl;
+        return {};
+    }
     if (!state) {
         std::cout << "no migration was planned in " << layout.home().string()
                   << "; select another cluster with --dir" << std::endl;
@@ -346,7 +358,6 @@ Result<void> explain_migration(const MigrateArguments& arguments) {
 
 // An old store whose new cluster is gone.
 Result<void> reopen(const MigrateArguments& arguments) {
-    const migration::MigrationSource& place = arguments.source;
     // Its keeper would not notice, and might switch the clients all the same.
     const machine::Layout layout = home_at(arguments.dir);
     if (const auto other = others_migration(layout);
@@ -355,7 +366,10 @@ Result<void> reopen(const MigrateArguments& arguments) {
         return kept_elsewhere(layout, *other, "abort");
     std::error_code error;
     const Scratch scratch(scratch_path(std::filesystem::temp_directory_path(error), "migration"));
-    auto source = QUORATE_TRY(as_input(open_source(place, scratch.path())));
+    const Scratch secrets(scratch_path(std::filesystem::temp_directory_path(error), "secrets"));
+    const GivenSource given =
+        QUORATE_TRY(as_input(given_source(arguments.named, layout, secrets.path())));
+    auto source = QUORATE_TRY(as_input(open_source(given.source, scratch.path())));
     QUORATE_TRY(source->reopen());
     std::cout << source->name() << " accepts writes as before" << std::endl;
     return {};
@@ -386,7 +400,7 @@ void add_migrate(const Verb& program) {
     applied.add_option("--then", take_then,
                        "command that starts the control plane with the new etcd; the old store is "
                        "closed only while a `migrate apply` waits to run it");
-    add_accept_loss(applied, arguments->source.accepted_losses);
+    add_accept_loss(applied, arguments->named.source.accepted_losses);
     applied.add_option("--timeout", arguments->timeout, "how long to wait for each step")
         .show_default();
     applied.runs([arguments] { return MigrationCommand(*arguments).apply(); });
@@ -402,11 +416,11 @@ void add_migrate(const Verb& program) {
     const Verb aborted =
         add("abort", "cancels the migration; the old store accepts writes as before");
     aborted.add_option("--approve", arguments->token, "id of the plan; needed after the switch");
-    add_source(aborted, arguments->source);
+    add_source(aborted, arguments->named);
     aborted.add_option("--timeout", arguments->timeout, "how long to wait for each step")
         .show_default();
     aborted.runs([arguments] {
-        if (!arguments->source.place.empty()) return reopen(*arguments);
+        if (!arguments->named.source.place.empty()) return reopen(*arguments);
         return MigrationCommand(*arguments).abort();
     });
 

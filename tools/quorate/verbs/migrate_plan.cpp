@@ -9,19 +9,16 @@
 #include "adapters/base/files.hpp"
 #include "adapters/base/sha256.hpp"
 #include "adapters/clock/clock.hpp"
-#include "adapters/config/quota.hpp"
 #include "adapters/json/text.hpp"
-#include "adapters/machine/desired.hpp"
 #include "adapters/machine/file_lock.hpp"
 #include "adapters/migration/open_source.hpp"
 #include "adapters/migration/survey.hpp"
 #include "adapters/places/machine/generations.hpp"
-#include "adapters/places/machine/setup.hpp"
 #include "adapters/revisions/users.hpp"
 #include "tools/quorate/accept_loss.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/migration/report.hpp"
-#include "tools/quorate/places/server.hpp"
+#include "tools/quorate/places/local.hpp"
 #include "tools/quorate/print/output.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/agents.hpp"
@@ -38,7 +35,7 @@ using Json = nlohmann::json;
 struct PlanArguments {
     std::string dir = default_dir();
     std::string output = "text";
-    migration::MigrationSource source;
+    SourceArguments named;
 };
 
 // What a trial copy of the source showed.
@@ -79,7 +76,7 @@ Result<Trial> with_users(Trial trial, const fs::path& copy, const machine::Layou
 }
 
 Result<Trial> try_copy(migration::Source& source, const machine::Layout& layout) {
-    const Scratch copy(scratch_path(layout.root(), "copy"));
+    const Scratch copy(scratch_path(migration_workplace(layout), "copy"));
     const Instant began = clock::since_boot();
     QUORATE_TRY(source.copy(copy.path()));
     const Instant copied = clock::since_boot();
@@ -105,29 +102,28 @@ std::uint64_t disk_needed(std::uint64_t size, std::uint32_t replicas) {
 }
 
 // Fails with the next step when the source does not fit.
-Result<Capacity> check_capacity(const ServerRemote& cluster, const Trial& trial) {
+Result<Capacity> check_capacity(const LocalRemote& cluster, const ClusterStatus& status,
+                                const Trial& trial) {
     const machine::Layout& layout = cluster.layout();
-    const auto setup = QUORATE_TRY(machine::read_setup(layout.setup()));
-    const auto desired = QUORATE_TRY(machine::read_desired(layout.desired()));
-    if (!setup || !desired) return refused("lacks its settings; restart the server", layout.root());
-
+    const agent::Seed target = QUORATE_TRY(migration_seed(layout));
+    const Desired desired = desired_of(status);
     const std::uint64_t size = trial.survey.size;
-    const std::uint64_t quota =
-        agent::quota_in_force(agent::extra_arguments_of(setup->choices)).value;
+    const std::uint64_t quota = target.quota.value;
+    const Bytes raised{((size >> 19) + 1) << 20};
     if (size > quota)
-        return refused("needs " + render_size(size) +
-                           " in etcd, and the quota of the new cluster is " + render_size(quota) +
-                           "; raise it: quorate set quota=" + std::to_string((size >> 19) + 1) +
-                           "MiB" + in_dir(layout),
-                       trial.source);
+        return refused(
+            "needs " + render_size(size) + " in etcd, and the quota of the new cluster is " +
+                render_size(quota) + "; raise it: " +
+                command_line(cluster.prompt(), {.kind = ActionKind::set_quota, .quota = raised}),
+            trial.source);
     Capacity capacity;
-    capacity.replicas = desired->size();
+    capacity.replicas = desired.size();
     if (quota != std::numeric_limits<std::uint64_t>::max()) capacity.quota = quota;
-    std::vector<fs::path> volumes;
-    for (const Ordinal replica : desired->ordinals())
-        if (cluster.is_here(replica) || layout.is_of_up())
+    const fs::path seed = target.volume.root;
+    std::vector<fs::path> volumes{seed};
+    for (const Ordinal replica : desired.ordinals())
+        if (layout.is_of_up() && replica != migration_replica(layout))
             volumes.push_back(layout.of_replica(replica).replica(replica));
-    const fs::path seed = layout.replica(migration_replica(layout));
     for (const fs::path& volume : volumes) {
         const auto sharing = std::ranges::count_if(
             volumes, [&](const fs::path& other) { return on_one_mount(volume, other); });
@@ -272,33 +268,50 @@ Result<void> check_service_reaches(const machine::Layout& layout,
                                : check_service_can_write(layout, real(files.store));
 }
 
+Result<void> prepare_pod(const Remote& cluster, const migration::MigrationFiles& files) {
+    const std::vector<Replica> own = cluster.replicas();
+    if (own.empty() || own.front().ordinal != Ordinal{0})
+        return bad_input("only pod 0 migrates; use kubectl quorate migrate");
+    return make_directory(files.folder());
+}
+
+Result<migration::SourceSecrets> secrets_on_input() {
+    std::string text(small_file_max, '\0');
+    std::cin.getline(text.data(), static_cast<std::streamsize>(text.size()));
+    return migration::parse_secrets(text.c_str());
+}
+
 Result<void> plan_migration(const PlanArguments& arguments) {
     const machine::Layout layout = home_at(arguments.dir);
-    QUORATE_TRY(must_not_be_in_a_pod(layout, "configure the migration in the Helm values"));
+    if (!is_pod(layout) && arguments.named.source.place.empty())
+        return bad_input(std::string("SOURCE: is missing; specify ") +
+                         migration::migration_source_help);
     QUORATE_TRY(must_own(layout));
     QUORATE_TRY(must_run(layout));
     const migration::MigrationFiles files = migration_files(layout);
+    const auto cluster = local_remote(layout);
+    if (is_pod(layout)) QUORATE_TRY(prepare_pod(*cluster, files));
     const auto alone = machine::FileLock::attempt(files.lock());
     if (!alone || present(files.request()))
-        return failure_of(FailureCause::refusal,
-                          "a migration into this cluster is running; see quorate migrate "
-                          "status" +
-                              in_dir(layout));
+        return failure_of(FailureCause::refusal, "a migration into this cluster is running; see " +
+                                                     migrate_command(layout, "status"));
     if (const auto other = others_migration(layout);
         other && other->claim.phase != MigrationPhase::done)
         return kept_elsewhere(layout, *other, "status");
-    const auto cluster = std::make_unique<ServerRemote>(layout);
     const ClusterStatus status = QUORATE_TRY(cluster->status());
     const auto member =
         QUORATE_TRY(with_cause(FailureCause::refusal, cluster->member(MemberChoice::any)));
     QUORATE_TRY(with_cause(FailureCause::refusal, must_be_empty(layout, member)));
 
     migration::MigrationState state;
-    state.source = with_absolute_paths(arguments.source);
+    const Scratch secrets(scratch_path(migration_workplace(layout), "secrets"));
+    const GivenSource given =
+        QUORATE_TRY(as_input(given_source(arguments.named, layout, secrets.path())));
+    state.source = with_absolute_paths(given.source);
     state.token = token_of(state.source, status);
     QUORATE_TRY(as_input(check_service_reaches(layout, state.source)));
     QUORATE_TRY(as_input(check_password_is_readable(state.source)));
-    const Scratch scratch(scratch_path(layout.root(), "migration"));
+    const Scratch scratch(scratch_path(migration_workplace(layout), "migration"));
     auto source =
         QUORATE_TRY(as_input(open_other_store(state.source, scratch.path(), layout, member)));
     QUORATE_TRY(with_cause_by_kind(FailureCause::refusal, FailureCause::input,
@@ -312,17 +325,20 @@ Result<void> plan_migration(const PlanArguments& arguments) {
         return failure_of(FailureCause::refusal,
                           trial.source + ": has the key " + migration::unused_revision_key +
                               ", which is reserved for migrations; rename or delete that key");
-    auto capacity = QUORATE_TRY(with_cause(FailureCause::refusal, check_capacity(*cluster, trial)));
+    auto capacity =
+        QUORATE_TRY(with_cause(FailureCause::refusal, check_capacity(*cluster, status, trial)));
     capacity.endpoints = endpoints_of(status);
 
     // An earlier attempt has left the cluster empty.
     if (present(files.claim())) QUORATE_TRY(share_result(layout, state));
+    // Only now: a plan that fails must leave those of an earlier one, whose source may be closed.
+    if (given.secrets)
+        QUORATE_TRY(keep_secrets(*given.secrets, files.folder() / "credentials", state.source));
     QUORATE_TRY(files.write_state(state));
     if (arguments.output == "json")
         std::cout << json_lines(plan_as_json(trial, capacity, state.token)) << std::endl;
     else
-        print_plan(trial, capacity,
-                   "quorate migrate apply --approve " + state.token + in_dir(layout));
+        print_plan(trial, capacity, migrate_command(layout, "apply", " --approve " + state.token));
     return {};
 }
 
@@ -336,15 +352,32 @@ std::string endpoints_of(const ClusterStatus& status) {
     return list;
 }
 
-Option add_source(const Verb& verb, migration::MigrationSource& source) {
+Result<GivenSource> given_source(const SourceArguments& arguments, const machine::Layout& layout,
+                                 const fs::path& folder) {
+    migration::MigrationSource source = arguments.source;
+    if (!is_pod(layout) && arguments.reads_secrets)
+        return refused("is for pods; use --password-file and --cert-dir", "--secrets-on-stdin");
+    if (!is_pod(layout)) return GivenSource{source, std::nullopt};
+    auto secrets = QUORATE_TRY(arguments.reads_secrets ? secrets_on_input() : secrets_of(source));
+    if (source.place.empty())
+        QUORATE_TRY(take_store_of_values("/etc/quorate/external-stores.json", source, secrets));
+    QUORATE_TRY(keep_secrets(secrets, folder, source));
+    return GivenSource{source, secrets};
+}
+
+void add_source(const Verb& verb, SourceArguments& arguments) {
+    migration::MigrationSource& source = arguments.source;
     verb.add_option(
         "--cert-dir", source.keys,
-        "for an etcd source: a directory with ca.crt and either client.crt/client.key or ca.key");
+        "a directory with the source's ca.crt, and client.crt and client.key if it asks "
+        "for them; for an etcd, ca.key can replace these two");
     verb.add_option("--user", source.user, "for an etcd source: a user with the role root");
     verb.add_option("--password-file", source.password_file,
                     "file with the password of that user, or of the database; default for a "
                     "database: PGPASSWORD or MYSQL_PWD");
-    return verb.add_option("source", source.place, migration::migration_source_help);
+    verb.add_flag("--secrets-on-stdin", arguments.reads_secrets,
+                  "in a pod: reads the password and the certificates that kubectl quorate sends");
+    verb.add_option("source", source.place, migration::migration_source_help);
 }
 
 void add_migrate_plan(const Verb& migrate) {
@@ -352,8 +385,8 @@ void add_migrate_plan(const Verb& migrate) {
     const Verb verb = migrate.add_verb(
         "plan", "shows what would be migrated, whether it fits, and how long it would take");
     verb.add_option("--dir", arguments->dir, "directory of the new cluster").show_default();
-    add_source(verb, arguments->source).required();
-    add_accept_loss(verb, arguments->source.accepted_losses);
+    add_source(verb, arguments->named);
+    add_accept_loss(verb, arguments->named.source.accepted_losses);
     add_output(verb, arguments->output);
     verb.runs([arguments] { return plan_migration(*arguments); });
 }
