@@ -35,7 +35,18 @@ std::vector<std::string> follow_arguments(const BackupSpec& spec, const BackupSe
     if (!settings.drill.empty()) add("--etcd", spec.etcd);
     for (const std::string& key : settings.encrypt_to)
         add("--encrypt-to", key);
+    if (settings.with_identity) add("--cluster-identity", spec.identity);
     return words;
+}
+
+Result<std::string> write_identity(const BackupSpec& spec, const BackupSettings& settings) {
+    if (!spec.read_identity) return refused("is not known here", "the cluster's identity");
+    const std::string text = QUORATE_TRY(spec.read_identity(settings));
+    if (text.size() > small_file_max)
+        return refused("is larger than 4 MiB; name fewer Secrets", "the cluster's identity");
+    if (read_file(spec.identity).value_or(std::nullopt) != text)
+        QUORATE_TRY(replace_file(spec.identity, text));
+    return text;
 }
 
 // A key that the agent has inherited for another store must not mix with the backup's own.
@@ -61,6 +72,7 @@ struct Backup::Request {
     bool fetches_secrets = false;
     bool reads_signing_key = false;
     bool creates_signing_key = false;
+    bool reads_identity = false;
 };
 
 struct Backup::Reading {
@@ -69,6 +81,7 @@ struct Backup::Reading {
     Result<Variables> variables = Variables();
     Result<std::string> report = std::string();
     std::string signing_key = {};
+    std::optional<Result<std::string>> identity = {};  // nullopt: it was not read this time
 };
 
 Backup::Backup(Loop& loop, Tasks& tasks, BackupSpec spec, LogLine log_line)
@@ -106,7 +119,9 @@ void Backup::refresh() {
         phase_ == ProgramPhase::stopped,
         is_due,
         is_due || signing_key_.empty(),
-        is_responsible() && awaits_signing_key() && (is_due || secrets_trouble_.empty())};
+        is_responsible() && awaits_signing_key() && (is_due || secrets_trouble_.empty()),
+        is_responsible() && settings_->with_identity &&
+            (is_due || (awaits_identity() && identity_trouble_.empty()))};
     tasks_.run([this, request] {
         return std::function<void()>([this, request, reading = read(spec_, request)] {
             take(request, reading);
@@ -128,6 +143,7 @@ Backup::Reading Backup::read(const BackupSpec& spec, const Request& request) {
         reading.signing_key = pki::public_signing_key(spec.signing_key).value_or("");
     reading.variables = store_variables(settings, spec.credentials);
     if (!request.is_responsible) return reading;
+    if (request.reads_identity) reading.identity = write_identity(spec, settings);
     if (!settings.pod.empty() && !spec.is_backup_pod) {
         reading.report =
             http::get({settings.pod, backup_pod_port, backup_pod_page}, backup_pod_deadline);
@@ -164,6 +180,7 @@ void Backup::take(const Request& request, const Reading& reading) {
         has_secrets_ = false;
         store_variables_.reset();
         secrets_trouble_.clear();
+        identity_trouble_.clear();
         fetched_at_.reset();
         stop();
         return refresh();
@@ -193,9 +210,14 @@ void Backup::take(const Request& request, const Reading& reading) {
     }
     if (!is_responsible()) return;
     if (!request.is_responsible) return refresh();
+    if (reading.identity) take_identity(*reading.identity);
     if (!responsible_since_) responsible_since_ = clock::since_boot();
     if ((!has_secrets_ || awaits_signing_key()) && !runs_elsewhere())
         return note_progress(with_trouble({}, secrets_trouble_));
+    if (!identity_trouble_.empty() || awaits_identity())
+        return note_progress(
+            with_trouble(parsed_report_.of(reading.report.value_or(""), parse_backup_progress),
+                         identity_trouble_));
     if (!reading.report)
         return note_progress(
             with_trouble(progress_, "the backup's pod does not answer",
@@ -214,6 +236,19 @@ void Backup::take(const Request& request, const Reading& reading) {
     start();
 }
 
+// The program reads it once, and takes a snapshot if the store's newest one holds another. While it
+// cannot be read, a program that runs goes on with the last one, and no other starts: a namespace
+// that is being deleted must not leave a newest snapshot without its Secrets.
+void Backup::take_identity(const Result<std::string>& identity) {
+    identity_trouble_ = identity ? "" : where_and_what(identity.error());
+    if (!identity || *identity == identity_) return;
+    if (!identity_.empty()) {
+        log_line_(log::Level::info, "backup: the CA, a setting or a Secret has changed");
+        stop();
+    }
+    identity_ = *identity;
+}
+
 void Backup::start() {
     phase_ = ProgramPhase::started;
     exits_seen_ = program_.exits();
@@ -227,6 +262,7 @@ void Backup::start() {
 
 void Backup::stop() {
     progress_ = {};
+    identity_.clear();
     responsible_since_.reset();
     failing_since_.reset();
     if (phase_ != ProgramPhase::started) return;

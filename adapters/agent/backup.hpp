@@ -69,6 +69,7 @@ class Backup {
     static Reading read(const BackupSpec& spec, const Request& request);
     Result<std::optional<BackupSettings>> settings_in(const Reading& reading);
     void take(const Request& request, const Reading& reading);
+    void take_identity(const Result<std::string>& identity);
     void update_access();
     void start();
     void stop();
@@ -77,6 +78,9 @@ class Backup {
     void listing_exited(const ChildExit& exit);
     void answer(std::variant<Done, Refused, Unknown> outcome, CommandResult result = Nothing{});
     bool awaits_signing_key() const { return spec_.create_signing_key && signing_key_.empty(); }
+    bool awaits_identity() const {
+        return is_responsible() && settings_->with_identity && identity_.empty();
+    }
     bool is_responsible() const { return wanted_ && settings_ && settings_->enabled; }
     bool runs_elsewhere() const { return !settings_->pod.empty() && !spec_.is_backup_pod; }
     Finding problem_of(BackupHealth health) const;
@@ -99,8 +103,10 @@ class Backup {
     Variables variables_;                       // that the program was started with
     std::string signing_key_;
     std::shared_ptr<const Access> access_;
-    bool has_secrets_ = false;     // for these settings
-    std::string secrets_trouble_;  // of the last attempt to fetch them
+    bool has_secrets_ = false;      // for these settings
+    std::string secrets_trouble_;   // of the last attempt to fetch them
+    std::string identity_;          // that the program has; empty: it is read before the next start
+    std::string identity_trouble_;  // of the last attempt to read it
     BackupProgress progress_;
     std::uint32_t exits_seen_ = 0;
     // The times below are since boot.

@@ -166,6 +166,7 @@ BackupOutcome ContinuousBackup::connect() {
     if (!member) return report_.failed(BackupTask::connect, member.error());
     auto protection = protection_of(*member, options_.recipients);
     if (!protection) return report_.failed(BackupTask::connect, protection.error());
+    protection->identity = options_.identity;
     source_ = {std::move(*member), std::move(*protection)};
     return BackupOutcome::done;
 }

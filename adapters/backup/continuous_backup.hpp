@@ -30,6 +30,7 @@ struct ContinuousBackupOptions {
     std::optional<Retention> keep;
     std::filesystem::path workplace;  // for copies of the database; without room there, $TMPDIR
     BackupRunSettings rules;
+    std::string identity = {};  // as in Protection
 };
 
 class ContinuousBackup final : public BackupPorts {

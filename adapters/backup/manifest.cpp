@@ -94,6 +94,7 @@ Json json_of(const Manifest& manifest) {
     if (manifest.behind != HistoryPosition{})
         json["behind"] = {{"epoch", manifest.behind.epoch.value},
                           {"revision", manifest.behind.revision.value}};
+    if (!manifest.identity_sha256.empty()) json["identity_sha256"] = manifest.identity_sha256;
     if (!manifest.signer.empty()) {
         json["signer"] = manifest.signer;
         json[own_signature] = manifest.signature;
@@ -122,6 +123,7 @@ Manifest manifest_in(const Json& json) {
     json.at("bytes").get_to(manifest.size);
     json.at("sha256").get_to(manifest.sha256);
     manifest.encrypted = json.value("encrypted", false);
+    manifest.identity_sha256 = json.value("identity_sha256", "");
     if (json.contains("proof"))
         manifest.proof = Proof{json.at("proof").at("hash").get<std::uint32_t>(),
                                Revision{json.at("proof").at("compact_revision")}};

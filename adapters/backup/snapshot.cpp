@@ -26,6 +26,7 @@ namespace fs = std::filesystem;
 
 constexpr std::string_view data_suffix = ".db.zst";
 constexpr std::string_view encrypted_suffix = ".db.zst.age";
+constexpr std::string_view identity_suffix = ".identity.zst.age";
 constexpr std::string_view manifest_suffix = ".json";
 constexpr std::string_view drill_suffix = ".drill";
 constexpr std::string_view users_suffix = ".users";
@@ -88,6 +89,33 @@ std::string data_object(const Manifest& manifest) {
     return manifest.name + std::string(manifest.encrypted ? encrypted_suffix : data_suffix);
 }
 
+std::string identity_object(const Manifest& manifest) {
+    return manifest.name + std::string(identity_suffix);
+}
+
+std::string digest_of_identity(const std::string& text) {
+    if (text.empty()) return "";
+    Sha256 hash;
+    hash.add(text);
+    return hex_of(hash.finish());
+}
+
+Packed packed_identity(const Manifest& manifest) {
+    return {identity_object(manifest), true,           "", small_file_max,
+            2 * small_file_max,        manifest.signer};
+}
+
+Result<void> put_identity(store::ObjectStore& store, const Manifest& manifest,
+                          const Protection& protection) {
+    if (protection.identity.empty()) return {};
+    if (protection.recipients.empty())
+        return refused("has private keys, and is stored only with encryption", "the identity");
+    QUORATE_TRY(put_packed(
+        store, identity_object(manifest), protection.recipients,
+        [&](const store::Sink& to) { return to(protection.identity); }, protection.signing_key));
+    return {};
+}
+
 Result<void> put_small(store::ObjectStore& store, const std::string& name,
                        const std::string& text) {
     auto upload = QUORATE_TRY(store.create(name));
@@ -131,8 +159,8 @@ bool belongs_to(std::string_view object, const std::string& snapshot) {
     if (!object.starts_with(snapshot + ".")) return false;
     const std::string_view rest = object.substr(snapshot.size());
     return rest == data_suffix || rest == encrypted_suffix || rest == manifest_suffix ||
-           rest.ends_with(drill_suffix) || rest.ends_with(users_suffix) ||
-           piece_of(std::string(object), snapshot);
+           rest == identity_suffix || rest.ends_with(drill_suffix) ||
+           rest.ends_with(users_suffix) || piece_of(std::string(object), snapshot);
 }
 
 bool is_unfinished(const std::string& object, const std::vector<store::Object>& all) {
@@ -211,7 +239,9 @@ Result<NewSnapshot> put_snapshot(const fs::path& db, etcd::Client* member, Manif
         QUORATE_TRY(put_packed(store, data_object(manifest), protection.recipients, give));
     manifest.size = stored.size;
     manifest.sha256 = stored.sha256;
-    auto written = sign(manifest, protection.signing_key);
+    manifest.identity_sha256 = digest_of_identity(protection.identity);
+    auto written = put_identity(store, manifest, protection);
+    if (written) written = sign(manifest, protection.signing_key);
     if (written) written = put_small(store, manifest_object(manifest.name), to_json(manifest));
     if (!written) {
         remove_unfinished(store, manifest);
@@ -260,7 +290,8 @@ bool can_continue(const Manifest& snapshot, const Origin& origin, const Protecti
     BackupOwner writer = owner_of(origin, protection.signing_key.public_key);
     if (origin.epoch == Epoch{}) writer.name = snapshot.origin.name;  // any member's URL
     return owner_of(snapshot.origin, snapshot.signer) == writer &&
-           snapshot.encrypted == !protection.recipients.empty();
+           snapshot.encrypted == !protection.recipients.empty() &&
+           snapshot.identity_sha256 == digest_of_identity(protection.identity);
 }
 
 // 20261221T224956.153Z-r5123-7c1f09aa, then a dot and whatever follows.
@@ -326,7 +357,22 @@ Result<Listed> list_snapshots(store::ObjectStore& store) {
 
 bool is_older(const std::string& object, Instant wall) { return object < utc_stamp_ms(wall); }
 
+Result<std::string> fetch_identity_text(store::ObjectStore& store, const Manifest& snapshot,
+                                        const fs::path& private_key) {
+    std::string text;
+    QUORATE_TRY(
+        read_packed(store, packed_identity(snapshot), private_key, [&](std::string_view bytes) {
+            text += bytes;
+            return Result<void>();
+        }));
+    if (digest_of_identity(text) == snapshot.identity_sha256) return text;
+    return refused("is damaged: its SHA-256 does not match the manifest",
+                   identity_object(snapshot));
+}
+
 Result<void> verify_stored(store::ObjectStore& store, const Manifest& snapshot) {
+    if (!snapshot.identity_sha256.empty())
+        QUORATE_TRY(verify_packed(store, packed_identity(snapshot)));
     return verify_packed(
         store, {data_object(snapshot), snapshot.encrypted, snapshot.sha256, 0, snapshot.size});
 }
@@ -352,6 +398,8 @@ std::span<const store::Object> objects_of(const std::string& snapshot,
 
 bool is_stored(const std::vector<store::Object>& objects, const Manifest& snapshot) {
     return find(objects, manifest_object(snapshot.name)) != nullptr &&
+           (snapshot.identity_sha256.empty() ||
+            find(objects, identity_object(snapshot)) != nullptr) &&
            check_data(snapshot, objects).has_value();
 }
 

@@ -39,6 +39,9 @@ struct Protection {
     pki::SigningKey signing_key = {};
     // A person said that it need not be encrypted, although other snapshots in the store are.
     bool may_be_plain = false;
+    // The text of a pki::ClusterIdentity, which is stored with each snapshot; empty: none. Needs
+    // recipients.
+    std::string identity = {};
 };
 
 // The member's own hash of its content, which the snapshot was found to have as well.
@@ -52,21 +55,23 @@ struct Manifest {
     Instant taken_at;  // since the Unix epoch
     Origin origin;
     revisions::Content content;
-    std::optional<Proof> proof;       // nullopt: the member could not say, or it has no keys
-    std::uint64_t db_size = 0;        // not compressed, in bytes
-    std::uint64_t size = 0;           // in the store, in bytes
-    std::string sha256;               // of what is in the store, in hex
-    bool encrypted = false;           // with age, to the public keys that were given
-    std::vector<Fork> ancestry = {};  // the parent first
-    HistoryPosition behind = {};      // as in StoredBackup
-    std::string signer = {};          // its public key; empty: it is not signed
-    std::string signature = {};       // in base64
+    std::optional<Proof> proof;        // nullopt: the member could not say, or it has no keys
+    std::uint64_t db_size = 0;         // not compressed, in bytes
+    std::uint64_t size = 0;            // in the store, in bytes
+    std::string sha256;                // of what is in the store, in hex
+    bool encrypted = false;            // with age, to the public keys that were given
+    std::vector<Fork> ancestry = {};   // the parent first
+    HistoryPosition behind = {};       // as in StoredBackup
+    std::string signer = {};           // its public key; empty: it is not signed
+    std::string signature = {};        // in base64
+    std::string identity_sha256 = {};  // of Protection::identity, in hex; empty: it has none
 };
 
 BackupOwner owner_of(const Origin& origin, const std::string& signer);
 
 // Whether a writer may add changes to a snapshot that another one took. It must be of the same
-// cluster and timeline, and be protected alike. `origin`: with its etcd_cluster.
+// cluster and timeline, be protected alike, and hold the same identity. `origin`: with its
+// etcd_cluster.
 bool can_continue(const Manifest& snapshot, const Origin& origin, const Protection& protection);
 
 struct NewSnapshot {
@@ -115,6 +120,10 @@ std::optional<SnapshotName> snapshot_of(std::string_view object);
 Result<void> fetch_snapshot(store::ObjectStore& store, const Manifest& snapshot,
                             const std::filesystem::path& to,
                             const std::filesystem::path& private_key = {});
+
+// The text of its identity, which it must have. Refused: it is damaged or forged.
+Result<std::string> fetch_identity_text(store::ObjectStore& store, const Manifest& snapshot,
+                                        const std::filesystem::path& private_key);
 
 // Reads its data and compares it with the manifest; needs no private key. Refused: it is damaged.
 Result<void> verify_stored(store::ObjectStore& store, const Manifest& snapshot);

@@ -35,6 +35,10 @@ struct BackupSpec {
     // Called on a worker thread if there is still no signing key, and only by the agent that runs
     // the backup: a new replica must not replace the key that the others have.
     std::function<Result<void>()> create_signing_key = {};
+    // The text of the cluster's pki::ClusterIdentity, for BackupSettings::with_identity. Called on
+    // a worker thread, about once a minute, by the agent that runs the backup.
+    std::function<Result<std::string>(const BackupSettings&)> read_identity = {};
+    std::filesystem::path identity = {};  // the file in which the program gets it
     bool is_backup_pod = false;  // this process runs in the pod that BackupSettings::pod names
     // For the next step of a problem: how a person changes the settings, and a command that shows
     // the details.

@@ -22,6 +22,8 @@ struct quorate::JsonFields<quorate::agent::BackupSettings> {
         field("environment", x.environment, may_be_missing);
         field("secret", x.secret, may_be_missing);
         field("pod", x.pod, may_be_missing);
+        field("with_identity", x.with_identity, may_be_missing);
+        field("kept_secrets", x.kept_secrets, may_be_missing);
     }
 };
 

@@ -30,6 +30,8 @@ struct BackupSettings {
     Variables environment = {};  // what the store needs and is not secret, such as AWS_REGION
     std::string secret = {};     // in Kubernetes: the Secret with the store's credentials
     std::string pod = {};        // in Kubernetes: the Service of a pod that alone reaches the store
+    bool with_identity = false;  // each snapshot holds a pki::ClusterIdentity; only with encryption
+    std::vector<std::string> kept_secrets = {};  // in Kubernetes: the Secrets that are part of it
     bool operator==(const BackupSettings&) const = default;
 };
 

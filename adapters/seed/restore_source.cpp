@@ -232,6 +232,8 @@ Result<Bytes> check_file(const fs::path& file, const RestoreSource& source) {
 
 }  // namespace
 
+bool is_a_file(const RestoreSource& source) { return file_of(source).has_value(); }
+
 Result<std::vector<std::string>> signers_of(const RestoreSource& source) {
     std::vector<std::string> keys;
     for (const std::string& given : source.signers) {

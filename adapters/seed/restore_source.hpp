@@ -36,6 +36,8 @@ struct RestoreSource {
     bool is_adopted = false;
 };
 
+bool is_a_file(const RestoreSource& source);  // and not a store
+
 struct Fetched {
     std::string title;                // for people
     std::string snapshot;             // its name in the store; empty: the source is a file

@@ -188,6 +188,8 @@ quorate:
     env: []  # {name, value}, such as AWS_REGION and AWS_ENDPOINT_URL
     keep: ""  # such as last=3,daily=7,monthly=12; if empty, all snapshots are kept
     encryptTo: []  # age or SSH public keys; [none] permits plain snapshots in a store that has encrypted ones
+    withIdentity: false  # also store the CA, which beginFrom then takes; needs encryptTo
+    secrets: []  # further Secrets of the namespace to store and create again; needs withIdentity
     drill: ""  # how often to test a restore, such as 7d; needs continuous: true
     resources: {}  # of the pod for volumeClaim; defaults to controlPlane.statefulSet.resources
 

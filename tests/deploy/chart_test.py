@@ -205,6 +205,14 @@ class Refused(unittest.TestCase):
         self.refuses([ON, every, f"{backup}.store=s3://b", f"{backup}.drill=7d"], backup + ".drill", "continuous: true")
         self.refuses([ON, every, f"{backup}.store=s3://b", f"{backup}.volumeClaim=c"], backup + ".volumeClaim", "file:///backup")
 
+    def test_an_identity_that_would_be_plain_or_is_out_of_reach(self):
+        on = ["quorate.backup.continuous=true", "quorate.backup.withIdentity=true"]
+        for keys in ([], ["quorate.backup.encryptTo={none}"]):
+            self.refuses([*on, *keys, "quorate.backup.store=s3://b"], "withIdentity", "not encrypted")
+        self.refuses([*on, "quorate.backup.encryptTo={age1a}", "quorate.backup.store=file:///backup",
+                      "quorate.backup.volumeClaim=c"], "withIdentity", "volumeClaim")
+        self.refuses(["quorate.backup.secrets={a}"], "withIdentity: true")
+
     def test_a_password_in_the_url_of_the_backup(self):
         for store in ("s3://key:hunter2@b/p", "s3://key:hun/ter2@b/p", "oci://user:hunter2@host/repository"):
             made = template("--set", "quorate.backup.continuous=true", "--set", f"quorate.backup.store={store}")
@@ -375,6 +383,21 @@ class Laws(unittest.TestCase):
         before, after = (text.partition("\nkind: StatefulSet\n")[2] for text in (rendered(), rendered("quorate.clients={a}")))
         self.assertIn("checksum/config", before)
         self.assertEqual(before, after)
+
+    def test_an_external_store_can_be_reached_for_a_migration_and_its_password_is_in_no_object(self):
+        store = "controlPlane.backingStore."
+        limits = ["policies.networkPolicy.enabled=true", "policies.networkPolicy.controlPlane.egress[0].ports[0].port=1"]
+        for values, address, port in (
+                (["database.external.dataSource=postgres://kine:hidden@db/k"], "postgres://kine@db/k", 5432),
+                (["database.external.dataSource=postgres://db:6432/k?password=hidden"], "postgres://db:6432/k", 6432),
+                (["database.external.dataSource=mysql://kine:hid@den@tcp(db:3307)/k"], "mysql://kine@tcp(db:3307)/k", 3307),
+                (["etcd.external.endpoint=e:4001"], "http://e:4001", 4001),
+                (["etcd.external.endpoint=e:4001", "etcd.external.tls.caFile=/ca"], "https://e:4001", 4001)):
+            text = rendered(ON, *limits, *(store + value for value in values))
+            named, = json.loads(json.loads(re.search(r"external-stores.json: (.*)", text).group(1)))
+            self.assertEqual(named["address"], address)
+            self.assertIn(f"- port: {port}\n", objects_in(text)["NetworkPolicy q"])
+            self.assertNotRegex(text, "hid.?den")
 
     def test_a_backup_changes_no_replica(self):
         def stateful_set(*values):

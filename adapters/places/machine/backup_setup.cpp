@@ -119,6 +119,7 @@ void apply_backup_change(const BackupChange& change, BackupSettings& settings) {
     }
     settings.enabled = change.enabled.value_or(settings.enabled);
     settings.continuous = change.continuous.value_or(settings.continuous);
+    settings.with_identity = change.with_identity.value_or(settings.with_identity);
     take(change.schedule, settings.schedule);
     take(change.keep, settings.keep);
     take(change.drill, settings.drill);
@@ -141,6 +142,11 @@ Result<void> check_backup_values(const BackupSettings& settings) {
             "a drill cannot restore an encrypted backup; set backup_drill (--drill) or "
             "backup_encrypt_to (--encrypt-to) to none",
             "backup_drill");
+    if (settings.with_identity && !is_encrypted(settings))
+        return refused(
+            "would put the CA's private key into a backup that is not encrypted; add --encrypt-to "
+            "KEY, or --without-identity",
+            "--with-identity");
     if (settings.encrypt_to.size() > 1 && std::ranges::count(settings.encrypt_to, "none") > 0)
         return refused("none cannot be combined with keys; give one or the other",
                        "backup_encrypt_to");
@@ -239,6 +245,11 @@ Result<BackupPlan> plan_backup(const Layout& layout, const BackupChange& change,
         change.keep.empty())
         settings.keep = default_backup_keep;
     QUORATE_TRY(check_backup_values(settings));
+    if (settings.with_identity && present(layout.adopted_members()))
+        return refused(
+            "the clients of an adopted cluster trust its owner's CA, which Quorate does not have; "
+            "keep a copy of that yourself",
+            "--with-identity");
     const bool has_new_keys = settings.encrypt_to != before.settings.encrypt_to;
     if (is_encrypted(settings) && has_new_keys) QUORATE_TRY(check_backup_keys(settings.encrypt_to));
     if (settings.enabled) {
@@ -279,6 +290,7 @@ std::string render(const BackupPlan& plan, const Layout& layout) {
     std::string text =
         std::string(settings.continuous ? "continuous backup to " : "scheduled snapshots to ") +
         settings.store + (is_encrypted(settings) ? ", encrypted" : ", not encrypted") +
+        (settings.with_identity ? ", with the CA and the settings" : "") +
         "; snapshots: " + (settings.schedule.empty() ? "24h" : settings.schedule) +
         "; keeps: " + (settings.keep.empty() ? "everything" : settings.keep) +
         (settings.drill.empty() ? "" : "; drills: " + settings.drill) + "\n";

@@ -33,6 +33,7 @@ struct BackupChange {
     std::string keep = {};
     std::string drill = {};
     std::vector<std::string> encrypt_to = {};
+    std::optional<bool> with_identity = {};
     // A store that is already in use may be away: that must not keep the cluster from starting.
     bool tolerates_outage = false;
 };

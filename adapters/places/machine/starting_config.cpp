@@ -7,6 +7,7 @@
 #include "adapters/machine/home.hpp"
 #include "adapters/machine/record.hpp"
 #include "adapters/pki/ca_rotation.hpp"
+#include "adapters/pki/identity.hpp"
 #include "adapters/pki/signing_key.hpp"
 #include "adapters/places/machine/backup_setup.hpp"
 #include "adapters/places/machine/beginning.hpp"
@@ -18,6 +19,17 @@ namespace quorate::machine {
 
 namespace {
 
+// Without the settings of the backup itself: a new cluster must not write to the store unasked.
+Result<std::string> identity_of_server(const Layout& layout) {
+    const auto ca = QUORATE_TRY(pki::read_ca(layout.pki()));
+    if (!ca) return unavailable("holds no CA", layout.pki());
+    pki::ClusterIdentity identity{*ca, QUORATE_TRY(kept_setup(layout)).assigned,
+                                  QUORATE_TRY(read_file(layout.tls_names())).value_or("")};
+    std::erase_if(identity.settings,
+                  [](const auto& one) { return one.first.starts_with("backup_"); });
+    return identity_text(identity);
+}
+
 agent::BackupSpec backup_spec_of(const Layout& layout, Ordinal self,
                                  const std::filesystem::path& etcd) {
     agent::BackupSpec backup;
@@ -26,6 +38,10 @@ agent::BackupSpec backup_spec_of(const Layout& layout, Ordinal self,
     backup.signing_key = layout.pki() / pki::signing_key_file;
     backup.report = layout.log(self) / "backup.json";
     backup.etcd = etcd;
+    backup.identity = layout.cluster() / "backup-identity.json";
+    backup.read_identity = [layout](const agent::BackupSettings&) {
+        return identity_of_server(layout);
+    };
     process::KeptProgram& program = backup.program;
     program.name = "backup";
     program.program = own_program();

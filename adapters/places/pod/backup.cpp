@@ -13,6 +13,7 @@
 #include "adapters/kube/pod_paths.hpp"
 #include "adapters/pki/pki.hpp"
 #include "adapters/pki/signing_key.hpp"
+#include "adapters/places/pod/backup_identity.hpp"
 
 namespace quorate::pod {
 namespace {
@@ -76,6 +77,10 @@ agent::BackupSpec backup_spec_of(const std::filesystem::path& config,
                                  std::shared_ptr<const kube::Client> client,
                                  const kube::Names& names, const std::string& pod) {
     agent::BackupSpec backup = backup_of_any_pod(config);
+    backup.identity = std::filesystem::path(kube::pod_run_dir) / "backup-identity.json";
+    backup.read_identity = [client, names](const agent::BackupSettings& settings) {
+        return identity_of_pods(*client, names, settings.kept_secrets);
+    };
     backup.create_signing_key = [client, names, key = backup.signing_key] {
         return kube::ensure_backup_key(*client, names, key, kube::MissingKey::generate,
                                        backup_secret_deadline);

@@ -10,9 +10,10 @@
 #include "adapters/base/files.hpp"
 #include "adapters/base/own_program.hpp"
 #include "adapters/places/pod/backup.hpp"
+#include "adapters/places/pod/backup_identity.hpp"
 #include "adapters/places/pod/identity.hpp"
 #include "adapters/seed/consent.hpp"
-#include "adapters/seed/restore_source.hpp"
+#include "adapters/seed/former_identity.hpp"
 
 namespace quorate::pod {
 namespace {
@@ -104,6 +105,42 @@ Result<void> check_empty_beginning(const agent::AgentConfig& agent, RecordStore&
 }
 
 }  // namespace
+
+Result<void> restore_identity(const agent::AgentConfig& agent, RecordStore& store,
+                              const kube::Client& client, const kube::Names& names,
+                              const Warn& warn) {
+    const auto settings =
+        agent::read_backup_settings(agent.backup->settings).value_or(std::nullopt);
+    if (!settings || !settings->with_identity || !volume_is_empty(agent) ||
+        cluster_is_founded(store, warn))
+        return {};
+    // The signing key is fetched with the store's credentials.
+    QUORATE_TRY(make_directory(agent.backup->signing_key.parent_path()));
+    return with_begin_variables(*agent.backup, warn, [&]() -> Result<void> {
+        const agent::RestoreSource source = QUORATE_TRY(source_in_variables());
+        if (source.place.empty()) return check_empty_beginning(agent, store, warn);
+        const auto former = fetch_identity(source);
+        if (!former && former.error().cause == FailureCause::needs_key)
+            return refused(
+                "holds the CA of the former cluster, which needs the backup's private key; mount "
+                "that and set quorate.beginFrom.identity to its path, or remove withIdentity and "
+                "secrets "
+                "from quorate.backup to begin with a new CA",
+                source.place);
+        if (!former) {
+            QUORATE_TRY(agent::check_is_chosen(
+                source, backup::helm_upgrade_for(helm_upgrade_of_release(), source.place)));
+            return tl::unexpected(former.error());
+        }
+        if (!*former) {
+            warn(source.place + ": holds no CA and no Secrets of this cluster; none is created");
+            return {};
+        }
+        warn("no volume has data; taking the CA and the Secrets of snapshot " +
+             (*former)->snapshot);
+        return create_secrets_of((*former)->identity, client, names, settings->kept_secrets, warn);
+    });
+}
 
 Result<void> choose_beginning(agent::AgentConfig& agent, RecordStore& store, const Warn& warn) {
     agent.restore.program = own_program();

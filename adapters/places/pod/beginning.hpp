@@ -17,10 +17,19 @@
 #include "adapters/base/warn.hpp"
 #include "adapters/config/agent_config.hpp"
 #include "adapters/kube/client.hpp"
+#include "adapters/kube/store.hpp"
 #include "adapters/ports/record_store.hpp"
 #include "adapters/seed/restored_data.hpp"
 
 namespace quorate::pod {
+
+// Called before the pod has a CA or threads. If the backup's settings ask for the identity, and a
+// new cluster is to begin with a backup that holds one, this creates its Secrets. It ends before
+// the startup probe passes, so a container that starts after this one finds them. Refused: the
+// identity cannot be read, or a person must say how the cluster is to begin; then no CA was made.
+Result<void> restore_identity(const agent::AgentConfig& agent, RecordStore& store,
+                              const kube::Client& client, const kube::Names& names,
+                              const Warn& warn);
 
 // Called before the agent starts: sets Settings::begins_with, so that replica 0 requests the
 // restore when no volume has data (row O03). Refused: a person must say how the cluster is to

@@ -24,6 +24,7 @@
 #include "adapters/places/server/server_place.hpp"
 #include "adapters/places/server/shared_files.hpp"
 #include "adapters/process/etcd_binary.hpp"
+#include "adapters/seed/former_identity.hpp"
 #include "adapters/servers/calls.hpp"
 #include "core/wire/consensus.hpp"
 
@@ -240,8 +241,9 @@ Result<consensus::JoinReply> ask_to_join(const HelloExchange& exchange, const To
 }
 
 // The shared settings name no etcd: each server has its own, until an upgrade names one for all.
-Result<machine::Setup> first_setup(const ServerStart& start, const ServerOptions& options) {
-    const machine::Assignments values = QUORATE_TRY(machine::parse_assignments(start.settings));
+Result<machine::Setup> first_setup(const std::vector<std::string>& settings,
+                                   const ServerOptions& options) {
+    const machine::Assignments values = QUORATE_TRY(machine::parse_assignments(settings));
     for (const auto& [key, value] : values)
         if (key.starts_with("backup_"))
             return refused("use quorate backup enable once the server runs", "--set " + key);
@@ -302,10 +304,7 @@ class FirstStart {
         const bool is_unattended = rejoins_by_itself(start_, facts_);
         etcd_ = QUORATE_TRY(passing_if(is_unattended, process::find_etcd(options_.etcd)));
         options_.etcd = etcd_.path;
-        const machine::Setup setup = QUORATE_TRY(first_setup(start_, options_));
-        QUORATE_TRY(try_arguments(etcd_, setup.choices.etcd_arguments));
-        QUORATE_TRY(machine::check_quota_is_named_once(setup.assigned, setup.choices));
-        QUORATE_TRY(machine::check_quota_fits_disk({}, setup.choices, layout_.root()));
+        const machine::Setup setup = QUORATE_TRY(checked_setup(start_.settings));
         QUORATE_TRY(passing_if(is_unattended, listener_.open(options_)));
 
         const Instant began = clock::since_boot();
@@ -330,6 +329,14 @@ class FirstStart {
     }
 
   private:
+    Result<machine::Setup> checked_setup(const std::vector<std::string>& settings) const {
+        machine::Setup setup = QUORATE_TRY(first_setup(settings, options_));
+        QUORATE_TRY(try_arguments(etcd_, setup.choices.etcd_arguments));
+        QUORATE_TRY(machine::check_quota_is_named_once(setup.assigned, setup.choices));
+        QUORATE_TRY(machine::check_quota_fits_disk({}, setup.choices, layout_.root()));
+        return setup;
+    }
+
     std::vector<HelloExchange> send_hello_to_all() {
         std::vector<std::future<HelloExchange>> asked;
         for (const std::string& named : options_.doors)
@@ -418,13 +425,18 @@ class FirstStart {
         return StartOutcome::joined;
     }
 
-    Result<StartOutcome> found(const machine::Setup& setup) {
+    Result<StartOutcome> found(machine::Setup setup) {
         if (!token_.cluster.empty())
             return refused("the token is of cluster " + token_.cluster +
                                "; to join it, name one of its servers with --server. For a new "
                                "cluster, leave the token out or choose one of your own",
                            "--cluster-init");
-        machine::SharedConfig config = QUORATE_TRY(first_config(options_, token_, setup));
+        std::optional<pki::ClusterIdentity> former;
+        if (start_.former_identity) former = QUORATE_TRY(start_.former_identity());
+        if (former)
+            setup =
+                QUORATE_TRY(checked_setup(agent::with_former_settings(*former, start_.settings)));
+        machine::SharedConfig config = QUORATE_TRY(first_config(options_, token_, setup, former));
         if (start_.member) config.adopted = {*start_.member};
         consensus::Acceptor acceptor = consensus::founding_acceptor(
             {Ordinal{0}, {random_number()}}, Desired{1, PodManagement::ordered});
@@ -504,10 +516,12 @@ Result<void> write_joined_server(const machine::Layout& layout, const consensus:
 }
 
 Result<machine::SharedConfig> first_config(const ServerOptions& options, const Token& token,
-                                           const machine::Setup& setup) {
+                                           const machine::Setup& setup,
+                                           const std::optional<pki::ClusterIdentity>& former) {
     machine::SharedConfig config;
     config.setup = setup;
-    config.ca = QUORATE_TRY(pki::make_ca());
+    config.ca = former ? former->ca : QUORATE_TRY(pki::make_ca());
+    if (former) config.tls_names = former->tls_names;
     config.name = new_cluster_name();
     config.token = (token.text.empty() ? new_token(config.name) : token).text;
     for (const std::string& name : options.tls_names)

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "adapters/machine/layout.hpp"
+#include "adapters/pki/identity.hpp"
 #include "adapters/places/machine/shared_config.hpp"
 #include "adapters/places/server/directory.hpp"
 #include "adapters/servers/local_files.hpp"
@@ -27,6 +28,8 @@ struct ServerStart {
     std::optional<ReplicaAddress> member = {};  // if the unit of its owner configures etcd
     // Called with the members of an adopted cluster before it is asked to list this one. Blocks.
     std::function<Result<void>(const std::vector<ReplicaAddress>&)> check_members = {};
+    // Called for a new cluster before `stage_data`: the identity of the one that it replaces.
+    std::function<Result<std::optional<pki::ClusterIdentity>>()> former_identity = {};
 };
 
 enum class StartOutcome { was_a_server, founded, joined };
@@ -41,9 +44,11 @@ Result<StartOutcome> become_server(const machine::Layout& layout, const ServerSt
 // Asks the first of `options.doors` that knows the token. The reply has a chosen proposal. Blocks.
 Result<consensus::JoinReply> ask_any_door(const ServerOptions& options, const Token& token,
                                           const consensus::JoinRequest& request);
-// Of a new cluster. With an empty token it gets a random one.
+// Of a new cluster. With an empty token it gets a random one. It takes the CA and the names of
+// `former`.
 Result<machine::SharedConfig> first_config(const ServerOptions& options, const Token& token,
-                                           const machine::Setup& setup);
+                                           const machine::Setup& setup,
+                                           const std::optional<pki::ClusterIdentity>& former = {});
 // The files of a server, and its copies of what the acceptor has accepted.
 Result<void> write_server(const machine::Layout& layout, LocalServer server,
                           const consensus::Acceptor& acceptor);

@@ -35,7 +35,16 @@ release: {{ include "quorate.name" . }}
 
 {{- define "quorate.checkBackup" -}}
 {{- $backup := include "quorate.backup" . | fromYaml }}
+{{- if and $backup.secrets (not $backup.withIdentity) }}
+{{- fail "quorate.backup.secrets: are stored only together with the CA; set quorate.backup.withIdentity: true, or remove them" }}
+{{- end }}
 {{- if or $backup.schedule $backup.continuous }}
+{{- if and $backup.withIdentity (not (without $backup.encryptTo "none")) }}
+{{- fail "quorate.backup.withIdentity: would put the CA's private key into a backup that is not encrypted; set quorate.backup.encryptTo, or remove withIdentity" }}
+{{- end }}
+{{- if and $backup.withIdentity $backup.volumeClaim }}
+{{- fail "quorate.backup.withIdentity: the pod for volumeClaim never gets the CA's key; use another store, or remove withIdentity" }}
+{{- end }}
 {{- if ne (include "quorate.store" .) "etcd.embedded" }}
 {{- fail "quorate.backup: works only with the embedded etcd; remove it, or switch to controlPlane.backingStore.etcd.embedded" }}
 {{- end }}
@@ -87,6 +96,10 @@ release: {{ include "quorate.name" . }}
 {{- $settings = dict "enabled" true "store" $backup.store "continuous" $backup.continuous "schedule" $schedule
       "keep" $backup.keep "drill" $backup.drill "encrypt_to" $backup.encryptTo "environment" $environment "secret" $backup.credentials
       "pod" (ternary (printf "%s-backup.%s" (include "quorate.name" .) .Release.Namespace) "" (eq (include "quorate.backupPod" .) "true")) }}
+{{- end }}
+{{- /* Also without a backup of its own, a cluster takes them from that of quorate.beginFrom. */}}
+{{- if $backup.withIdentity }}
+{{- $settings = merge $settings (dict "with_identity" true "kept_secrets" ($backup.secrets | default list)) }}
 {{- end }}
 {{- toPrettyJson $settings }}
 {{- end }}

@@ -88,6 +88,13 @@ rules:
     resourceNames: [{{ $name }}-backup-key{{ with $backup.credentials }}, {{ quote . }}{{ end }}]
     verbs: [get]
   {{- end }}
+  {{- with $backup.secrets }}
+  # The Secrets that the backup holds.
+  - apiGroups: [""]
+    resources: [secrets]
+    resourceNames: {{ toJson . }}
+    verbs: [get]
+  {{- end }}
   {{- if include "quorate.backupPod" . }}
   # The certificate of the backup's pod.
   - apiGroups: [""]

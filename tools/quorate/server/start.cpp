@@ -18,6 +18,7 @@
 #include "adapters/places/server/server.hpp"
 #include "adapters/process/etcd_binary.hpp"
 #include "adapters/revisions/import/kine.hpp"
+#include "adapters/seed/former_identity.hpp"
 #include "adapters/servers/hosts_file.hpp"
 #include "adapters/servers/network.hpp"
 #include "core/rules/etcd_versions.hpp"
@@ -90,19 +91,34 @@ Result<std::filesystem::path> kine_database(const std::string& endpoint) {
     return normal_path(path);
 }
 
-Result<void> stage_first_data(const ServerArguments& arguments, const machine::Layout& layout) {
+Result<Source> source_of_first_data(const ServerArguments& arguments,
+                                    std::filesystem::path workplace) {
+    Source source = arguments.from;
+    source.moment = QUORATE_TRY(moment_of(arguments.moment));
+    while (!present(workplace))
+        workplace = workplace.parent_path();
+    source.workplace = workplace;
+    return source;
+}
+
+Result<void> stage_first_data(const ServerArguments& arguments,
+                              const std::optional<agent::FormerIdentity>& former,
+                              const machine::Layout& layout) {
     if (const auto database = QUORATE_TRY(kine_database(arguments.datastore)); !database.empty()) {
         const Revision newest = QUORATE_TRY(stage_kine_beginning(layout, database));
         print_now("copied " + database.string() + " up to revision " +
                   std::to_string(newest.value));
     }
     if (arguments.from.place.empty()) return {};
-    Source source = arguments.from;
-    source.moment = QUORATE_TRY(moment_of(arguments.moment));
-    source.workplace = layout.root();
+    const Source source = QUORATE_TRY(source_of_first_data(arguments, layout.root()));
     const machine::Setup setup = QUORATE_TRY(kept_setup(layout));
     print_now("starting with the data from " +
               QUORATE_TRY(stage_beginning(layout, setup, source, warn)));
+    if (former) {
+        print_now(identity_in_words(*former));
+        print_now("the backup is off, and has a new signing key; see quorate backup enable");
+        return {};
+    }
     print_now(
         "a snapshot has no settings, such as the quota, the release of etcd or the backup; see "
         "quorate set, quorate upgrade and quorate backup enable");
@@ -132,15 +148,24 @@ Result<StartOutcome> found_or_join(const ServerArguments& arguments, Span patien
                            ", or choose another with --dir",
                        layout.home());
     QUORATE_TRY(check_first_data(arguments, layout));
-    const servers::ServerStart start{QUORATE_TRY(checked_options(arguments)),
-                                     arguments.settings,
-                                     QUORATE_TRY(given_token(arguments)),
-                                     arguments.founds,
-                                     arguments.starts_over,
-                                     patience,
-                                     std::bind_front(stage_first_data, std::cref(arguments)),
-                                     arguments.new_member,
-                                     arguments.check_members};
+    std::optional<agent::FormerIdentity> former;
+    const auto former_identity = [&]() -> Result<std::optional<pki::ClusterIdentity>> {
+        if (arguments.from.private_key.empty()) return std::nullopt;
+        const Source source = QUORATE_TRY(source_of_first_data(arguments, layout.root()));
+        former = QUORATE_TRY(fetch_identity(source));
+        return former ? std::optional(former->identity) : std::nullopt;
+    };
+    const servers::ServerStart start{
+        QUORATE_TRY(checked_options(arguments)),
+        arguments.settings,
+        QUORATE_TRY(given_token(arguments)),
+        arguments.founds,
+        arguments.starts_over,
+        patience,
+        std::bind_front(stage_first_data, std::cref(arguments), std::cref(former)),
+        arguments.new_member,
+        arguments.check_members,
+        former_identity};
     const StartOutcome outcome = QUORATE_TRY(become_server(layout, start, print_now));
     if (outcome == StartOutcome::founded && !arguments.datastore.empty()) {
         const std::string database = QUORATE_TRY(kine_database(arguments.datastore));

@@ -8,6 +8,7 @@
 #include <vector>
 #include "adapters/places/machine/backup_setup.hpp"
 #include "adapters/places/machine/setup.hpp"
+#include "adapters/seed/former_identity.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/restore/source.hpp"
 
@@ -36,7 +37,8 @@ struct UpPlan {
     machine::Setup setup = {};
     std::uint32_t replicas = 0;
     machine::BackupPlan backup = {};
-    Version etcd_version = {};  // of `setup.etcd`
+    Version etcd_version = {};                         // of `setup.etcd`
+    std::optional<agent::FormerIdentity> former = {};  // that a new cluster takes from --from
 };
 
 // Makes all checks that are possible while another `up` may still run in the directory.

@@ -26,6 +26,8 @@ struct BackupArguments {
     bool snapshots_only = false;
     bool continuous = false;
     bool begins_empty = false;
+    bool with_identity = false;
+    bool without_identity = false;
 };
 
 // The next `up` applies quorate.yaml again, and would undo the change without a word.
@@ -181,12 +183,21 @@ Verb add_backup(const Verb& program) {
                     "take the scheduled snapshots, and do not save the changes between them");
     enable.add_flag("--continuous", arguments->continuous, "save every change; the default")
         .excludes({"--snapshots-only"});
+    enable.add_flag("--with-identity", arguments->with_identity,
+                    "also store the CA and the settings, so that --from founds a cluster that the "
+                    "same clients accept; needs encryption");
+    enable
+        .add_flag("--without-identity", arguments->without_identity,
+                  "store neither with later snapshots; the default")
+        .excludes({"--with-identity"});
     enable.add_flag("--begin-empty", arguments->begins_empty,
                     "back up an empty cluster although the store has another cluster's data");
     enable.runs([arguments] {
         arguments->change.enabled = true;
         if (arguments->continuous || arguments->snapshots_only)
             arguments->change.continuous = arguments->continuous;
+        if (arguments->with_identity || arguments->without_identity)
+            arguments->change.with_identity = arguments->with_identity;
         return change_backup(*arguments, arguments->change);
     });
     const Verb disable =

@@ -68,6 +68,7 @@ struct BackupFollowArguments {
     std::string etcd;
     std::string spool;
     std::string workplace;
+    std::string identity_file;
     bool snapshots_only = false;
     Consent accepted_losses;
 };
@@ -131,6 +132,15 @@ Result<ServingMember> member_without_loss(const BackupFollowArguments& arguments
     return member;
 }
 
+// Empty: there is no file.
+Result<std::string> identity_in(const std::string& file, bool encrypts) {
+    if (file.empty()) return "";
+    if (!encrypts) return refused("has private keys, and needs --encrypt-to", "--cluster-identity");
+    const auto text = QUORATE_TRY(read_file(file));
+    if (!text) return refused("no such file", file);
+    return *text;
+}
+
 Result<void> follow(const BackupFollowArguments& arguments) {
     const bool encrypts = std::ranges::any_of(arguments.public_keys,
                                               [](const std::string& key) { return key != "none"; });
@@ -153,6 +163,8 @@ Result<void> follow(const BackupFollowArguments& arguments) {
     if (!drills) return refuse(text_of(drills.error()));
     if (*drills && encrypts)
         return refuse("--drill excludes --encrypt-to: a drill would need the private key");
+    const auto identity = identity_in(arguments.identity_file, encrypts);
+    if (!identity) return refuse(text_of(identity.error()));
     const auto keep = backup::retention_of(arguments.keep);
     if (!keep) return refuse(text_of(keep.error()));
     // If an earlier run had it, its disk or the like is only away now.
@@ -201,9 +213,9 @@ Result<void> follow(const BackupFollowArguments& arguments) {
                                   .drills = drills->has_value(),
                                   .snapshots_only = arguments.snapshots_only};
     backup::Drill drill(*drills, arguments.store, arguments.etcd, warn);
-    backup::ContinuousBackup(
-        {arguments.store, find_member, arguments.public_keys, *schedule, *keep, workplace, rules},
-        spool, drill, report, stopping)
+    backup::ContinuousBackup({arguments.store, find_member, arguments.public_keys, *schedule, *keep,
+                              workplace, rules, *identity},
+                             spool, drill, report, stopping)
         .back_up();
     return {};
 }
@@ -243,6 +255,9 @@ void add_backup_follow(const Verb& backup) {
     verb.add_option("--encrypt-to", arguments->public_keys,
                     "public key (age or SSH) to encrypt with; repeatable; needs the age program")
         .one_value_each_time();
+    verb.add_option(
+        "--cluster-identity", arguments->identity_file,
+        "file with the CA and the settings to store with each snapshot; used by agents");
     verb.add_option("--drill", arguments->drill,
                     "when to test-restore the newest snapshot, in the format of --schedule; needs "
                     "free space of twice the database size; not with --encrypt-to");

@@ -32,7 +32,8 @@ namespace {
 
 // The cluster of 0 replicas has a server too, which keeps its settings.
 Result<void> found(const UpArguments& arguments, const UpPlan& plan) {
-    machine::SharedConfig config = QUORATE_TRY(servers::first_config({}, {}, plan.setup));
+    const auto former = plan.former ? std::optional(plan.former->identity) : std::nullopt;
+    machine::SharedConfig config = QUORATE_TRY(servers::first_config({}, {}, plan.setup, former));
     save_backup(config, plan.backup);
     const auto first_files = [&](const machine::Layout& files) {
         return arguments.from.place.empty() ? Result<void>() : announce_beginning(files);
@@ -77,9 +78,11 @@ Result<void> renew_certificates_of_servers(const machine::Layout& any) {
     return {};
 }
 
-// A store holds the data of a cluster, but neither its settings nor its CA.
-void print_what_was_not_restored(const UpPlan& plan, const Source& source, bool has_new_ca) {
+// Without an identity, a store holds the data of a cluster, but neither its settings nor its CA.
+void print_what_was_not_restored(const UpPlan& plan, const Source& source, bool is_new) {
     const std::string& from = source.place;
+    const bool has_new_ca = is_new && !plan.former;
+    if (plan.former) std::cout << identity_in_words(*plan.former) << std::endl;
     if (has_new_ca)
         std::cout
             << "a backup has no settings, such as the quota, its own retention or the release "
@@ -90,7 +93,7 @@ void print_what_was_not_restored(const UpPlan& plan, const Source& source, bool 
                   << plan.layout.pki().string() << ", or its own from quorate client add"
                   << std::endl;
     if (const auto key = pki::public_signing_key(plan.layout.pki() / pki::signing_key_file);
-        has_new_ca && key)
+        is_new && key)
         std::cout << "backups are signed with a new key; keep it for --signed-by: " << *key
                   << std::endl;
     if (plan.backup.settings.enabled) return;
@@ -168,12 +171,12 @@ Result<void> stage_snapshot(const UpArguments& arguments, const UpPlan& plan) {
                           first.home());
     // Until a restore has succeeded, no later `up` may begin with an empty cluster.
     QUORATE_TRY(announce_beginning(first));
-    const bool has_new_ca = !present(first.record());
+    const bool is_new = !present(first.record());
     const auto name =
         stage_beginning(first, plan.setup, source_of_from(arguments, plan.layout), warn);
     if (!name) return unusable(name.error());
     std::cout << "starting with the data from " << *name << std::endl;
-    print_what_was_not_restored(plan, arguments.from, has_new_ca);
+    print_what_was_not_restored(plan, arguments.from, is_new);
     return {};
 }
 
@@ -215,10 +218,22 @@ void print_remarks(const UpArguments& arguments, const UpPlan& plan) {
                   << "; to cancel it: quorate abort" << in_dir(plan.layout) << std::endl;
 }
 
+// The settings of a backup are checked like those of --set, once the backup is known to be usable.
+Result<UpPlan> plan_up_with_identity(UpArguments arguments) {
+    UpPlan plan = QUORATE_TRY(plan_up(arguments));
+    if (plan.before || arguments.from.private_key.empty()) return plan;
+    const auto former = QUORATE_TRY(fetch_identity(source_of_from(arguments, plan.layout)));
+    if (!former) return plan;
+    arguments.set = agent::with_former_settings(former->identity, arguments.set);
+    plan = QUORATE_TRY(plan_up(arguments));
+    plan.former = former;
+    return plan;
+}
+
 Result<void> up(const UpArguments& arguments) {
     // A reader that ends early, such as `head`, must neither prevent nor end the cluster.
     ::signal(SIGPIPE, SIG_IGN);
-    const auto plan = plan_up(arguments);
+    const auto plan = plan_up_with_identity(arguments);
     if (!plan && plan.error().cause == FailureCause::needs_consent)
         return tl::unexpected(plan.error());
     if (!plan) return failure_of(FailureCause::input, plan.error());
