@@ -1,7 +1,9 @@
 // A new etcd that follows kine's table keeps the same keys and revisions, or the migration stops.
 #include <gtest/gtest.h>
 
+#include <csignal>
 #include <fstream>
+#include <future>
 
 #include "adapters/migration/etcd_source.hpp"
 #include "adapters/migration/kine_source.hpp"
@@ -274,6 +276,50 @@ TEST_F(RepeaterOfLeases, NeedsANewCopyWhenAnIdHasAnotherTime) {
     EXPECT_FALSE(must(repeater->repeat(etcd.client(), must(source->news(seconds(1))))));
 }
 
+// One revision of the source deletes more keys than a transaction may have operations.
+struct RepeaterOfLargeDeletions : RepeaterOfLeases {
+    void put_events(int count, std::int64_t lease) {
+        std::vector<etcd::Change> batch;
+        for (int number = 1; number <= count; ++number) {
+            etcd::Change& change = batch.emplace_back();
+            change.key = "/registry/events/default/" + std::to_string(number);
+            change.lease = lease;
+            if (batch.size() == 100 || number == count)
+                etcd::test::must(client.repeat(std::exchange(batch, {}), etcd::test::patience));
+        }
+    }
+    void etcdctl(const std::string& words) {
+        const std::string url = old.at(0).endpoint().client_url;
+        ASSERT_EQ(test::run({"sh", "-c", "etcdctl --endpoints " + url + " " + words}).status, 0);
+    }
+    // False: it needs a new copy.
+    bool catches_up() {
+        const Revision newest = etcd::test::must(client.committed_revision(etcd::test::patience));
+        while (repeater->reached() < newest)
+            if (!must(repeater->repeat(etcd.client(), must(source->news(seconds(1))))))
+                return false;
+        must(repeater->compare(etcd.client()));  // the first one compares the hashes
+        return true;
+    }
+};
+
+TEST_F(RepeaterOfLargeDeletions, ALeaseThatEndsWithAThousandKeysNeedsNoNewCopy) {
+    for (const std::int64_t lease : {8, 9}) {
+        grant(lease, hours(1));
+        put_events(1000, lease);
+        etcdctl("lease revoke " + std::to_string(lease));
+    }
+    ASSERT_TRUE(catches_up());
+    EXPECT_TRUE(keys().empty());
+}
+
+TEST_F(RepeaterOfLargeDeletions, ADeletedPrefixNeedsNoNewCopy) {
+    put_events(2000, 0);
+    etcdctl("del --prefix /registry/events/default/1");
+    ASSERT_TRUE(catches_up());
+    EXPECT_EQ(keys().size(), 2000U - 1111U);
+}
+
 struct EtcdInUseTest : testing::Test {
     void etcdctl(const std::string& words) {
         const test::Ran ran = test::run({"sh", "-c", "etcdctl --endpoints " + url + " " + words});
@@ -306,6 +352,16 @@ TEST_F(EtcdInUseTest, UsersThatChangeAfterTheCopyPreventTheSwitch) {
           "user passwd alice --interactive=false <<END\ntwo\nEND", "user delete alice"})
         EXPECT_FALSE(switches_after(words)) << words;
     EXPECT_TRUE(switches_after("role list"));
+}
+
+TEST_F(EtcdInUseTest, ThatStandsStillForLongerThanAWatchIsStillFollowed) {
+    must(source->copy(dir / "copy"));
+    etcdctl("put a b");
+    ::kill(old.at(0).pid(), SIGSTOP);
+    auto news = std::async(std::launch::async, [&] { return source->news(Span{}); });
+    news.wait_for(std::chrono::seconds(1));  // several of its shortest watches
+    ::kill(old.at(0).pid(), SIGCONT);
+    EXPECT_TRUE(news.get());
 }
 
 TEST_F(EtcdInUseTest, ALeaseThatHasEndedGetsNoLongTime) {

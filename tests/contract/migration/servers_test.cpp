@@ -2,14 +2,19 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
+#include <fstream>
 #include <future>
 #include <map>
 #include <thread>
 
 #include "adapters/migration/kine_source.hpp"
+#include "adapters/migration/open_source.hpp"
+#include "adapters/migration/source_files.hpp"
 #include "adapters/migration/survey.hpp"
+#include "adapters/pki/pki.hpp"
 #include "adapters/revisions/content.hpp"
 #include "tests/contract/migration/kine_table.hpp"
+#include "tests/support/text_of.hpp"
 
 namespace quorate::migration {
 namespace {
@@ -58,6 +63,57 @@ struct Servers : testing::TestWithParam<DatabaseKind> {
 INSTANTIATE_TEST_SUITE_P(Of, Servers,
                          testing::Values(DatabaseKind::postgres, DatabaseKind::mariadb),
                          [](const auto& kind) { return test::name_of(kind.param); });
+
+// As in a pod: the address and the files come from the chart's values, and the password from afar.
+TEST_P(Servers, AreReachedWithTheCaOfTheValuesAndWithNoOther) {
+    namespace fs = std::filesystem;
+    for (const char* name : {"own", "other"})
+        must(pki::ensure_pki(dir / name, {"127.0.0.1"}));
+    const test::TempDir keys;
+    for (const char* file : {"ca.crt", "peer.crt", "peer.key"})
+        std::ofstream(keys / file) << test::text_of(dir / "own" / file);
+    fs::permissions(keys / "peer.key", fs::perms::owner_read);
+    if (::geteuid() == 0) test::run({"chown", "-R", "65534", keys.path()});
+    const std::string ca = keys / "ca.crt", cert = keys / "peer.crt", key = keys / "peer.key";
+    const bool is_postgres = GetParam() == DatabaseKind::postgres;
+    const auto database = test::make_database(
+        GetParam(),
+        is_postgres
+            ? std::vector<std::string>{"--ssl=on", "--ssl-ca-file=" + ca, "--ssl-cert-file=" + cert,
+                                       "--ssl-key-file=" + key}
+            : std::vector<std::string>{"--ssl-ca=" + ca, "--ssl-cert=" + cert, "--ssl-key=" + key});
+    const std::string address = database->address();
+    must(must((is_postgres ? sql::open_postgres : sql::open_mariadb)(address, database->password(),
+                                                                     {}))
+             ->run(create_table(GetParam())));
+    const auto opens_with = [&](const char* ca_of, const char* client_of) {
+        std::ofstream(dir / "values.json")
+            << R"([{"address": ")" << address.substr(0, address.find('?')) << R"(", "caFile": )"
+            << dir / ca_of / "ca.crt"
+            << R"(, "certFile": )" << dir / client_of / "client.crt"
+            << R"(, "keyFile": )" << dir / client_of / "client.key"
+            << "}]";
+        MigrationSource source;
+        SourceSecrets secrets =
+            must(parse_secrets(secrets_text({database->password(), "", "", ""})));
+        must(take_store_of_values(dir / "values.json", source, secrets));
+        must(keep_secrets(secrets, dir / "kept", source));
+        const auto opened = open_source(source, dir / "scratch");
+        return opened && (*opened)->is_closed().has_value();
+    };
+    EXPECT_TRUE(opens_with("own", "own"));
+    EXPECT_FALSE(opens_with("other", "own"));
+    EXPECT_FALSE(opens_with("own", "other")) << "so the server gets the client's certificate";
+}
+
+TEST(SourceForAPod, HasNoPasswordInItsAddress) {
+    for (const char* address : {"postgres://kine:hidden@db/k", "postgres://db/k?password=hidden",
+                                "mysql://kine:hidden@tcp(db:3306)/k"}) {
+        const auto secrets = secrets_of({address, "", ""});
+        ASSERT_FALSE(secrets) << address;
+        EXPECT_EQ((secrets.error().where + secrets.error().what).find("hidden"), std::string::npos);
+    }
+}
 
 TEST_P(Servers, EveryRowComesWhileManyWrite) {
     make_table();
