@@ -173,6 +173,26 @@ TEST_F(LongOperatedServers, RestoreASnapshotAndFoundAnotherClusterWithIt) {
     EXPECT_NE(etcdctl(other, "get --prefix /written/ --limit 1").out, "");
 }
 
+TEST_F(OperatedServers, AreReplacedByOneThatHasTheirCaNamesAndSettings) {
+    const std::string store = dir() / "store";
+    const std::string key = dir() / "key.txt";
+    fs::create_directory(store);
+    ASSERT_EQ(run({"age-keygen", "-o", key}).status, 0);
+    std::string public_key = run({"age-keygen", "-y", key}).out;
+    public_key.pop_back();
+    found(add_machine(), {"--tls-san", "etcd.example.com", "--set", "quota=300MiB"});
+    at('a').must({"backup", "enable", store, "--encrypt-to", public_key, "--with-identity"});
+    await("a snapshot", [&] { return status(at('a'))["backup"].value("snapshot", "") != ""; });
+    at('a').power_off();
+
+    Machine& other = add_machine();
+    found(other, {"--from", store, "--identity", key});
+    await_steady("b");
+    EXPECT_TRUE(other.client(at('a').layout().pki())->status(seconds(30)).serves);
+    EXPECT_EQ(text_of(other.layout().tls_names()), "etcd.example.com\n");
+    EXPECT_NE(arguments_of_etcd(other).find("--quota-backend-bytes=314572800"), std::string::npos);
+}
+
 TEST_F(LongOperatedServers, ReplaceTheirCaAndAdmitAServerAfterwards) {
     form(2);
     writer().stop();
