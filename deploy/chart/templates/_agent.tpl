@@ -166,6 +166,10 @@ backup.json: |
 begin-from.json: |
   {{- include "quorate.beginVariables" . | nindent 2 }}
 {{- end }}
+{{- with include "quorate.externalStores" . }}
+# For kubectl quorate migrate.
+external-stores.json: {{ quote . }}
+{{- end }}
 {{- with .Values.quorate.clients }}
 # The agents reread this file too.
 clients: {{ join " " . | quote }}
