@@ -72,9 +72,12 @@ kube::ValuesCommand values_command() {
     return command;
 }
 
-Result<void> with_afterwards(Result<void> refusal, const kube::ValuesCommand& command) {
-    if (!refusal) refusal.error().what += command.afterwards;
-    return refusal;
+Result<void> check_is_chosen_in_values(const agent::RestoreSource& source) {
+    const kube::ValuesCommand command = values_command();
+    auto chosen =
+        agent::check_is_chosen(source, backup::helm_upgrade_for(command.line, source.place));
+    if (!chosen) chosen.error().what += command.afterwards;
+    return chosen;
 }
 
 // Waits for the API server: without the record nothing can be decided.
@@ -139,8 +142,7 @@ Result<void> restore_identity(const agent::AgentConfig& agent, RecordStore& stor
                 "from quorate.backup to begin with a new CA",
                 source.place);
         if (!former) {
-            QUORATE_TRY(agent::check_is_chosen(
-                source, backup::helm_upgrade_for(helm_upgrade_of_release(), source.place)));
+            QUORATE_TRY(check_is_chosen_in_values(source));
             return tl::unexpected(former.error());
         }
         if (!*former) {
@@ -210,11 +212,7 @@ Result<void> fetch_beginning(const std::filesystem::path& config, const agent::S
         source.tls = job.seed.tls;
         source.is_adopted = job.seed.is_adopted;
         const auto title = stage_source(staging, job.seed.volume, source, Revision{}, warn);
-        if (const kube::ValuesCommand upgrade = values_command(); !title)
-            QUORATE_TRY(
-                with_afterwards(agent::check_is_chosen(
-                                    source, backup::helm_upgrade_for(upgrade.line, source.place)),
-                                upgrade));
+        if (!title) QUORATE_TRY(check_is_chosen_in_values(source));
         if (!title) return tl::unexpected(with_values_of_begin_from(title.error()));
         warn("no volume has data; starting from snapshot " + *title);
         return {};
