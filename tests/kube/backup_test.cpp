@@ -93,6 +93,67 @@ TEST_F(Backup, BringsKeysUsersAndRolesBackAfterEverythingButTheStoreWasDeleted) 
     await_backup();
 }
 
+TEST_F(Backup, BringsItsCaAndNamedSecretsBackButReplacesNoSecretThatExists) {
+    const std::string key = dir / "key.txt";
+    ASSERT_EQ(run({"age-keygen", "-o", key}).status, 0);
+    std::string public_key = run({"age-keygen", "-y", key}).out;
+    public_key.pop_back();
+    const std::string add = "controlPlane.statefulSet.persistence.add";
+    Words values = with_shared_volume(
+        {"quorate.backup.continuous=true", "quorate.backup.store=file:///backup",
+         "quorate.backup.encryptTo={" + public_key + "}", "quorate.backup.withIdentity=true",
+         "quorate.backup.secrets={tokens,other}"});
+    values.insert(values.end(),
+                  {add + "Volumes[1].name=key", add + "Volumes[1].secret.secretName=key",
+                   add + "VolumeMounts[1].name=key", add + "VolumeMounts[1].mountPath=/key"});
+    const auto create = [&](const std::string& name, const std::string& from) {
+        cluster().must_kubectl({"create", "secret", "generic", name, from});
+    };
+    const auto data_of = [&](const std::string& name) {
+        return cluster().kubectl({"get", "secret", name, "--output", "jsonpath={.data}"}).out;
+    };
+    install({.replicas = 1, .set = values});
+    make_claim("ReadWriteMany");
+    create("key", "--from-file=" + key);
+    create("other", "--from-literal=value=old");
+    await_printed("(the backup to file:///backup fails: .*tokens: does not exist)");
+    create("tokens", "--from-literal=value=first");
+    await_backup();
+    etcdctl({"put", "greeting", "hello"});
+    const std::string first = backup()["snapshot"];
+    cluster().must_kubectl(
+        {"patch", "secret", "tokens", "--patch", R"({"stringData": {"value": "second"}})"});
+    cluster().await("a snapshot with the changed Secret", [&] {
+        const std::string now = backup().value("snapshot", "");
+        return !now.empty() && now != first;
+    });
+    const std::string ca = data_of("q-etcd-certs");
+    const std::string tokens = data_of("tokens");
+
+    cluster().end();
+    cluster().must_kubectl({"delete", "pvc", "data-q-0"});
+    cluster().must_kubectl({"delete", "configmaps,secrets,leases", "--all"});
+    create("key", "--from-file=" + key);
+    create("other", "--from-literal=value=new");
+    const std::string other = data_of("other");
+    cluster().install();
+    const std::string from = await_printed("--set (quorate.beginFrom.store=[^; ]+)");
+    EXPECT_EQ(data_of("q-etcd-certs"), "") << "a new CA would keep the former one out";
+    cluster().upgrade({from, "quorate.beginFrom.identity=/key/key.txt"});
+    cluster().delete_pod(0);
+    cluster().await("the startup probe", [&] {
+        return cluster().pod(0).dump().find(R"("started":true)") != std::string::npos &&
+               !cluster().status(0).is_null();
+    });
+    EXPECT_EQ(data_of("tokens"), tokens);
+    EXPECT_EQ(data_of("q-etcd-certs"), ca);
+    EXPECT_EQ(data_of("other"), other);
+    EXPECT_NE(cluster().logs(0).find("other: differs from the one in the backup"),
+              std::string::npos);
+    cluster().await_steady(1);
+    EXPECT_EQ(etcdctl({"get", "greeting"}), "greeting\nhello\n");
+}
+
 TEST_F(Backup, OnAClaimOfItsOwnIsSeenAndReadByThePlugin) {
     install({.replicas = 1,
              .set = {"quorate.backup.continuous=true", "quorate.backup.store=file:///backup",

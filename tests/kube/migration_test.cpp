@@ -61,6 +61,50 @@ TEST_F(Migration, KineOnTheVolumeBecomesAClusterOfThree) {
               std::string::npos);
 }
 
+// The old store is another release, which is reached with TLS.
+TEST_F(Migration, TakesAnEtcdThatIsWrittenToWithTheFilesOfTheValuesAndGivesItBack) {
+    const Cluster old("old-store",
+                      {.replicas = 1, .set = {"policies.networkPolicy.enabled=false"}});
+    const std::string external = "controlPlane.backingStore.etcd.external.";
+    const std::string add = "controlPlane.statefulSet.persistence.add";
+    const std::string address = "q-0.q-headless." + old.space() + ".svc:2379";
+    install({.set = {external + "endpoint=" + address, external + "tls.caFile=/old/ca.crt",
+                     external + "tls.certFile=/old/client.crt",
+                     external + "tls.keyFile=/old/client.key", add + "Volumes[0].name=old",
+                     add + "Volumes[0].secret.secretName=old", add + "VolumeMounts[0].name=old",
+                     add + "VolumeMounts[0].mountPath=/old"}});
+    old.await_steady(1);
+    const std::string keys = old.volume(0) / "pki/etcd/";
+    cluster().must_kubectl({"create", "secret", "generic", "old", "--from-file=" + keys + "ca.crt",
+                            "--from-file=" + keys + "client.crt",
+                            "--from-file=" + keys + "client.key"});
+    cluster().await_steady(3);
+    const auto migrate = [&](Words words) {
+        words.insert(words.begin(), "migrate");
+        const Ran ran = run(cluster().plugin(words));
+        EXPECT_EQ(ran.status, 0) << ran.out << ran.err;
+        return ran.out;
+    };
+    std::string token;
+    {
+        e2e::Writer load(old.clients(1), pause_of_writer);
+        ASSERT_TRUE(load.goes_on());
+        token = Json::parse(migrate({"plan", "--output", "json"}))["plan_id"];
+        migrate({"apply", "--approve", token});
+    }
+    const auto all_keys = [](const Cluster& of, const char* pod) {
+        return keys_of({"kubectl", "--namespace", of.space(), "exec", pod, "--", "etcdctl"});
+    };
+    EXPECT_EQ(all_keys(cluster(), "q-2"), all_keys(old, "q-0"));
+    const auto old_takes_writes = [&] {
+        return old.kubectl({"exec", "q-0", "--", "etcdctl", "put", "late", "x"}).status == 0;
+    };
+    EXPECT_FALSE(old_takes_writes());
+    // With the files of this machine, as when pod 0 has lost its volume.
+    migrate({"abort", "https://" + address, "--cert-dir", keys});
+    EXPECT_TRUE(old_takes_writes());
+}
+
 TEST_F(LongMigration, OfKineEndsByItselfWhereverAnAgentIsKilled) {
     install({}).await_steady(3);
     for (RandomKills kills(cluster()); kills.needs_round();) {
