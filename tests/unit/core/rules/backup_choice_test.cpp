@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "core/rules/backup/choice.hpp"
+#include "core/rules/backup/identity_choice.hpp"
 #include "core/rules/backup/retention.hpp"
 
 namespace quorate::backup_choice_test {
@@ -395,6 +396,21 @@ TEST(WitnessedRevision, IsTheNewestOfThisTimelineOrOfALaterEpochOfThisCluster) {
                   one.behind = {Epoch{2}, Revision{40}};
               }))
         << "the cluster has gone on without that state";
+}
+
+TEST_F(Backups, TheIdentityIsTheNewestOfItsClusterWhateverTheClocksSay) {
+    add("later epoch", prod_restored, 5, 5, days_ago(8));
+    add("first epoch", prod, 20, 30, days_ago(1));
+    EXPECT_EQ(newest_identity(store, prod), 0U);
+    add("same revision, later", prod_restored, 5, 5, days_ago(7));
+    EXPECT_EQ(newest_identity(store, prod), 2U);
+}
+
+TEST_F(Backups, TheIdentityIsNeverThatOfAnotherClusterOrSigner) {
+    for (const BackupOwner& other :
+         {staging, prod_again, signed_by(prod, "forger"), named(prod, "copy")})
+        add("other", other, 10, 10);
+    EXPECT_EQ(newest_identity(store, prod), std::nullopt);
 }
 
 }  // namespace
