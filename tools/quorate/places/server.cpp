@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "adapters/base/wording.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/config/owners_etcd.hpp"
 #include "adapters/machine/record.hpp"
