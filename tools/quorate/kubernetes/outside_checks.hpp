@@ -18,7 +18,7 @@ CheckOutcome check_client_service(const Json& statefulset, const Json& objects);
 // Fails if more of the pods are on cordoned nodes than there are nodes for them to go to.
 CheckOutcome check_cordons(const std::vector<Pod>& pods, const Json& nodes);
 // A failed Check::volume_claim for each of these pods. An agent whose token is rejected cannot
-// tell.
+// read its claim.
 std::vector<CheckResult> claims_being_deleted(const std::vector<Pod>& pods, const Json& claims);
 
 // Fails if the quorum ends with one zone, although the pods could run in three.
