@@ -86,8 +86,10 @@ Result<void> download(const Cluster& cluster, const Pod& pod, const Words& comma
 }  // namespace
 
 Result<agent::BackupSettings> backup_settings_of(const Cluster& cluster) {
+    const std::string object = cluster.is_in_vcluster() ? "statefulset " + cluster.name()
+                                                        : "configmap " + cluster.name() + "-config";
     return agent::parse_backup_settings(QUORATE_TRY(cluster.config_file("backup.json")),
-                                        "backup.json of " + cluster.name());
+                                        "backup.json of " + object);
 }
 
 void use_key_of_backup(const Cluster& cluster, const std::string& place) {
