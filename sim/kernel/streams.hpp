@@ -29,6 +29,7 @@ enum class Purpose : std::uint8_t {
     names,
     consensus,
     owner,
+    set_watch,
     count_,
 };
 

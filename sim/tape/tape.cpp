@@ -370,6 +370,10 @@ Tape draw_tape(const TapeOptions& options) {
     tape.replicas = sizes[draws.below(std::size(sizes))];
     if (options.replicas != 0) tape.replicas = options.replicas;
     tape.policy = draws.chance(33) ? PodManagement::ordered : PodManagement::parallel;
+    if (options.is_in_vcluster) {
+        tape.policy = PodManagement::parallel;
+        tape.pod_grace = seconds(15);
+    }
     tape.version = simulated_versions()[draws.below(simulated_versions().size())];
     if (options.version) tape.version = *options.version;
     tape.quick = draws.chance(75);
@@ -402,6 +406,7 @@ Config config_of(const Tape& tape) {
     config.backs_up = tape.backs_up;
     config.policy.compacts = tape.compacts;
     config.idle_after = tape.idle_after;
+    config.pod_grace = tape.pod_grace.value_or(config.pod_grace);
     // As many as the jump of a rebuild covers, if its survivor misses every write of this life.
     const std::int64_t writes_most = 2 * (tape.faults_end + minutes(1)).us / seconds(1).us;
     config.revisions_per_write = std::max<std::int64_t>(revision_jump(Instant{}) / writes_most, 1);
@@ -416,7 +421,8 @@ std::string text_of(const Tape& tape, const std::string& claim) {
          << (tape.backs_up ? "\nbackup on" : "") << (tape.compacts ? "" : "\ncompaction off")
          << (tape.place == PlaceKind::servers ? "\nplace servers" : "")
          << (tape.adopts ? "\nbegin adoption" : "") << (tape.owner_removes ? "\nhook removes" : "")
-         << (tape.idle_after ? "\nidle-after " + text_of(*tape.idle_after) : "") << "\nreplicas "
+         << (tape.idle_after ? "\nidle-after " + text_of(*tape.idle_after) : "")
+         << (tape.pod_grace ? "\ngrace " + text_of(*tape.pod_grace) : "") << "\nreplicas "
          << tape.replicas << (tape.policy == PodManagement::ordered ? " ordered\n" : " parallel\n");
     for (const Episode& episode : tape.episodes) {
         text << "at ";
@@ -459,6 +465,8 @@ class Reader {
             tape_.compacts = value != "off";
         else if (words[0] == "idle-after" && parse_span(value))
             tape_.idle_after = parse_span(value);
+        else if (words[0] == "grace" && parse_span(value))
+            tape_.pod_grace = parse_span(value);
         else if (words[0] == "place" && value == "servers")
             tape_.place = PlaceKind::servers;
         else if (words[0] == "begin" && value == "adoption")

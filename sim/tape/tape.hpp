@@ -26,6 +26,7 @@ struct Tape {
     bool adopts = false;    // Config::adopts, by a person who tries at random
     bool owner_removes = false;
     std::optional<Span> idle_after;  // Config::idle_after
+    std::optional<Span> pod_grace;   // Config::pod_grace
     Span faults_end;
     bool approves = true;           // an operator approves the rebuild of a parked cluster
     std::vector<Episode> episodes;  // by time; first those that wait for a command
@@ -42,6 +43,7 @@ struct TapeOptions {
     bool idles = false;  // clients never write, or stop before the faults end
     PlaceKind place = PlaceKind::pods;
     bool adopts = false;
+    bool is_in_vcluster = false;  // pods are Parallel, and have 15 s to end
 };
 Tape draw_tape(const TapeOptions& options);
 

@@ -126,7 +126,9 @@ void Agent::start() {
     next.target = self_;
     next.guard = life_;
     next.kind = Kind::relist;
+    next.payload = both_watches;
     if (world_.has_host()) world_.kernel.schedule(milliseconds(5), next);
+    next.payload = 0;
     next.kind = Kind::probe;
     world_.kernel.schedule(milliseconds(50), next);
     begin_peers();
@@ -452,8 +454,8 @@ void Agent::happen(const Happening& what) {
     if (what.kind == Kind::probe) return probe();
     if (what.kind == Kind::peers) return tick_peers();
     if (what.kind == Kind::peer_report) return deliver_report(what.payload);
-    if (what.kind == Kind::watch) return watching_ ? look_at_api() : void();
-    if (what.kind == Kind::relist) return relist();
+    if (what.kind == Kind::watch) return look_at_api(watching_ & what.payload);
+    if (what.kind == Kind::relist) return relist(what.payload);
     if (what.kind == Kind::news_again) return post_version_again(what.payload);
     if (what.kind == Kind::execute) return execute(what.payload);
     if (what.kind == Kind::answer_overdue) {

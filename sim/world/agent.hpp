@@ -193,9 +193,12 @@ class Agent final : private PartOfWorld,
     void probe();
     void look_at_former_data();
     // agent_api.cpp: the adapter of the host's API.
-    void look_at_api();
-    void relist();
-    void relist_later();
+    using Watches = std::uint32_t;  // a set of the next two
+    static constexpr Watches of_record = 1, of_set = 2, both_watches = of_record | of_set;
+    void look_at_api(Watches watches);
+    void look_later(Watches watches, Span delay);
+    void relist(Watches watches);
+    void relist_later(Watches watches);
     void post_version_again(std::uint64_t version);
     bool post_desired(const std::optional<Desired>& desired);
     bool post_record(const std::optional<ClusterRecord>& record);
@@ -265,7 +268,7 @@ class Agent final : private PartOfWorld,
     std::optional<DeleteFormerData> posted_deletion_;
     bool posted_record_ = false;
     RecordRevision posted_revision_;
-    bool watching_ = false;
+    Watches watching_ = 0;
     std::uint64_t posted_version_ = 0;  // of the store, as the API numbers it
     Fence lease_;
     Instant former_start_;  // of the state until AgentStarted is in the journal

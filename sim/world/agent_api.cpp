@@ -2,6 +2,9 @@
 // connected to, and sees the state in that server's cache, which may be older than what it saw
 // before. When the watch ends it lists again, perhaps from another server. What must be current it
 // reads from the store itself.
+//
+// The record and the StatefulSet have a watch each. When watches lag or end, each does so for a
+// time of its own, so the agent may see the two changes in either order.
 #include <algorithm>
 
 #include "sim/world/world.hpp"
@@ -18,15 +21,21 @@ constexpr Span repeated_within = seconds(10);
 
 void Agent::store_changed() {
     if (!alive_) return;
+    Streams& streams = world_.kernel.streams;
+    const Span delay =
+        streams.between(self_, Purpose::watch_delay, milliseconds(1), milliseconds(60));
+    const Span lag = world_.watch_lag[self_];
+    if (lag.us <= 0) return look_later(both_watches, delay);
+    look_later(of_record, delay + streams.between(self_, Purpose::weather, Span{}, lag));
+    look_later(of_set, delay + streams.between(self_, Purpose::set_watch, Span{}, lag));
+}
+
+void Agent::look_later(Watches watches, Span delay) {
     Happening next;
     next.kind = Kind::watch;
     next.target = self_;
     next.guard = life_;
-    Span delay = world_.kernel.streams.between(self_, Purpose::watch_delay, milliseconds(1),
-                                               milliseconds(60));
-    const Span lag = world_.watch_lag[self_];
-    if (lag.us > 0)
-        delay = delay + world_.kernel.streams.between(self_, Purpose::weather, Span{}, lag);
+    next.payload = watches;
     const Span batch = world_.api.trouble.batched[self_];
     if (batch.us > 0) delay = std::max(delay, Span{batch.us - world_.kernel.now.us % batch.us});
     world_.kernel.schedule(delay, next);
@@ -65,14 +74,20 @@ bool Agent::post_record(const std::optional<ClusterRecord>& record) {
 }
 
 // Reads from the API server that the agent is connected to.
-void Agent::look_at_api() {
-    if (!world_.network.reaches_store(self_) || world_.api.trouble.forbidden[self_]) return;
+void Agent::look_at_api(Watches watches) {
+    if (watches == 0 || !world_.network.reaches_store(self_) || world_.api.trouble.forbidden[self_])
+        return;
     const Api::Version& shown = world_.api.shown_to(self_);
+    if (watches == of_set) {
+        if (post_desired(shown.desired) && !world_.api.shows_now(self_))
+            world_.faults.felt(Fault::stale_cache);
+        return;
+    }
     if (shown.number < posted_version_) world_.faults.felt(Fault::fail_over);
     if (shown.number > posted_version_ + 1 && world_.api.trouble.batched[self_].us > 0)
         world_.faults.felt(Fault::batched);
     const std::uint64_t before = std::exchange(posted_version_, shown.number);
-    const bool desired = post_desired(shown.desired);
+    const bool desired = (watches & of_set) != 0 && post_desired(shown.desired);
     const bool news = post_record(shown.record) || desired;
     if (news && !world_.api.shows_now(self_)) world_.faults.felt(Fault::stale_cache);
     const std::uint32_t repeated = world_.api.trouble.repeated;
@@ -92,49 +107,58 @@ void Agent::look_at_api() {
 // A watch that begins at an old version reports that version again, and then all later changes.
 void Agent::post_version_again(std::uint64_t number) {
     const Api::Version* version = world_.api.version(number);
-    if (version == nullptr || !watching_ || world_.api.trouble.repeated == 0 ||
+    if (version == nullptr || watching_ == 0 || world_.api.trouble.repeated == 0 ||
         !world_.api_admits(self_))
         return;
-    const bool desired = post_desired(version->desired);
-    if (post_record(version->record) || desired) world_.faults.felt(Fault::repeated);
+    const bool desired = (watching_ & of_set) != 0 && post_desired(version->desired);
+    const bool record = (watching_ & of_record) != 0 && post_record(version->record);
+    if (record || desired) world_.faults.felt(Fault::repeated);
     store_changed();
 }
 
-void Agent::relist_later() {
-    watching_ = false;
-    Happening next;
-    next.kind = Kind::relist;
-    next.target = self_;
-    next.guard = life_;
-    world_.kernel.schedule(
-        world_.kernel.streams.between(self_, Purpose::api, relist_least, relist_most), next);
+void Agent::relist_later(Watches watches) {
+    watching_ &= ~watches;
+    for (const Watches one : {of_record, of_set}) {
+        if ((watches & one) == 0) continue;
+        Happening next;
+        next.kind = Kind::relist;
+        next.target = self_;
+        next.guard = life_;
+        next.payload = one;
+        const Purpose purpose = one == of_record ? Purpose::api : Purpose::set_watch;
+        world_.kernel.schedule(
+            world_.kernel.streams.between(self_, purpose, relist_least, relist_most), next);
+    }
 }
 
 // At first the replicas connect to the servers in turn, later each to a random one.
-void Agent::relist() {
-    const std::uint64_t any =
-        posted_version_ == 0 ? self_ : world_.kernel.streams.draw(self_, Purpose::api);
-    world_.api.connect(self_, static_cast<std::uint8_t>(any % Api::instances));
-    if (api_refuses()) return relist_later();
+void Agent::relist(Watches watches) {
+    if ((watches & of_record) != 0) {
+        const std::uint64_t any =
+            posted_version_ == 0 ? self_ : world_.kernel.streams.draw(self_, Purpose::api);
+        world_.api.connect(self_, static_cast<std::uint8_t>(any % Api::instances));
+    }
+    if (api_refuses()) return relist_later(watches);
     const std::uint64_t before = posted_version_;
-    look_at_api();
+    // An open watch goes on through the server that the agent is connected to now.
+    look_at_api(watches | ((watches & of_record) != 0 ? watching_ : 0));
     if (before != 0 && posted_version_ != before) world_.faults.felt(Fault::drop_watch);
-    watching_ = !world_.api.trouble.gone;
-    if (watching_) return;
+    watching_ |= watches;
+    if (!world_.api.trouble.gone) return;
     world_.faults.felt(Fault::watch_gone);
-    relist_later();
+    relist_later(watches);
 }
 
 bool Agent::drop_watch() {
-    if (!alive_ || !watching_) return false;
-    relist_later();
+    if (!alive_ || watching_ == 0) return false;
+    relist_later(watching_);
     return true;
 }
 
 bool Agent::fail_over(std::uint8_t instance) {
-    if (!alive_ || !watching_ || world_.api.instance_of(self_) == instance) return false;
+    if (!alive_ || watching_ == 0 || world_.api.instance_of(self_) == instance) return false;
     world_.api.connect(self_, instance);
-    look_at_api();
+    look_at_api(watching_);
     return true;
 }
 

@@ -44,6 +44,30 @@ TEST(Api, AnAgentSeesWhatItsServerShows) {
     EXPECT_EQ(4U, desired_by(world, 0));
 }
 
+TEST(Api, TheRecordAndTheDesiredReplicasMayArriveInEitherOrder) {
+    bool record_first = false, desired_first = false;
+    World world(quick());
+    settled(world);
+    for (int round = 0; round < 20 && !(record_first && desired_first); ++round) {
+        const PodManagement policy =
+            round % 2 == 0 ? PodManagement::ordered : PodManagement::parallel;
+        const Facts& facts = world.agents[0]->state().facts;
+        ASSERT_TRUE(world.agents[0]->drop_watch());
+        world.store.desired.policy = policy;
+        const RecordRevision revision{++world.store.record->revision.value};
+        world.store_changed();
+        for (int i = 0; i < 400; ++i) {
+            world.run_for(milliseconds(10));
+            const bool has_record = facts.record->revision >= revision;
+            record_first |= has_record && facts.desired->policy != policy;
+            desired_first |= !has_record && facts.desired->policy == policy;
+        }
+        EXPECT_EQ(facts.desired->policy, policy);
+    }
+    EXPECT_TRUE(record_first);
+    EXPECT_TRUE(desired_first);
+}
+
 TEST(Api, AnotherServerMayShowWhatWasBefore) {
     World world(quick());
     settled(world);

@@ -95,6 +95,15 @@ TEST(Lives, WithIdleClientsKeepTheInvariantsAndSettle) {
     EXPECT_GT(without_writes, number_of_lives() / 100);
 }
 
+TEST(Lives, InPodsThatHave15SecondsToEndKeepTheInvariantsAndSettle) {
+    RunOptions options;
+    options.is_in_vcluster = true;
+    for (options.seed = 1; options.seed <= number_of_lives() / 10; ++options.seed) {
+        const RunVerdict verdict = run_seed(options);
+        EXPECT_TRUE(verdict.good()) << "--vcluster --seed " << options.seed << ": " << verdict.what;
+    }
+}
+
 // Names of the waived cells of the coverage report. Each line has its reason after a tab.
 std::vector<std::string> waived() {
     std::vector<std::string> names;

@@ -33,6 +33,9 @@ Result<sim::RunOptions> options_of(const LifeArguments& asked) {
     options.adopts = asked.adopts;
     options.grows = asked.grows;
     options.idles = asked.idles;
+    options.is_in_vcluster = asked.is_in_vcluster;
+    if (asked.is_in_vcluster && (asked.servers || asked.adopts))
+        return bad_input("--vcluster: does not go with --servers or --adopting");
     if (asked.until.is_given()) options.until = asked.until;
     if (!asked.etcd.empty()) {
         options.version = simulated(asked.etcd);
@@ -77,6 +80,7 @@ void LifeArguments::add_options(const Verb& verb) {
     verb.add_flag("--adopting", adopts, "lives that take over an etcd that runs");
     verb.add_flag("--growing", grows, "a client that never compacts writes in every life");
     verb.add_flag("--idle", idles, "clients never write, or stop before the faults end");
+    verb.add_flag("--vcluster", is_in_vcluster, "pods have 15 s to end, as in vCluster");
 }
 
 unsigned processors() { return std::max(1U, std::thread::hardware_concurrency()); }

@@ -22,6 +22,7 @@ struct LifeArguments {
     bool adopts = false;
     bool grows = false;
     bool idles = false;
+    bool is_in_vcluster = false;
 
     // All but the seed and the tape.
     void add_options(const Verb& verb);

@@ -128,7 +128,8 @@ std::vector<std::string> swarm_words(const SwarmArguments& asked) {
         if (!value.empty()) words.insert(words.end(), {option, value});
     for (const auto& [flag, is_set] :
          {std::pair("--servers", asked.servers), std::pair("--adopting", asked.adopts),
-          std::pair("--growing", asked.grows), std::pair("--idle", asked.idles)})
+          std::pair("--growing", asked.grows), std::pair("--idle", asked.idles),
+          std::pair("--vcluster", asked.is_in_vcluster)})
         if (is_set) words.emplace_back(flag);
     return words;
 }
