@@ -192,19 +192,20 @@ void add_risk(ClusterStatus& status, Finding risk) {
     problems.insert(std::ranges::find_if(problems, is_graver), std::move(risk));
 }
 
-// The core sees only that a member does not serve. These results say why: its etcd, or the one that
-// it needs, answers clients and not its peers.
-void name_closed_peer_ports(ClusterStatus& status, const std::vector<CheckResult>& results) {
+// The core sees only that a member does not serve. These results say why: an etcd runs, and its
+// peers do not reach it. Or they cannot ask a learner at its client port, and so never promote it.
+void name_closed_ports(ClusterStatus& status, const std::vector<CheckResult>& results) {
     const auto report_of = [&](std::optional<Ordinal> replica) {
         const auto found = std::ranges::find(status.members, replica, &MemberReport::ordinal);
         return found == status.members.end() ? MemberReport() : *found;
     };
     for (const CheckResult& result : results) {
-        if (result.check != Check::peer_port || result.truth != Truth::fails) continue;
+        if (result.truth != Truth::fails || result.age > age_of_a_cause_max) continue;
         const MemberReport own = report_of(result.replica), other = report_of(result.target);
-        if (other.raft_index == LogIndex{} || (votes_and_serves(own) && votes_and_serves(other)) ||
-            result.age > age_of_a_cause_max)
-            continue;
+        const bool is_cause = result.check == Check::peer_port
+                                  ? !votes_and_serves(own) || !votes_and_serves(other)
+                                  : result.check == Check::client_port && !votes_and_serves(other);
+        if (!is_cause || other.raft_index == LogIndex{}) continue;
         // A person begins with the last problem, and no other step helps before this one.
         status.problems.push_back({Topic::replica, result.replica, result.since, result.what,
                                    "keeps trying", result.next_step});
@@ -278,7 +279,7 @@ void add_claims(ClusterStatus& status, const std::vector<CheckResult>& outside) 
     status.restorable_age = restorable_age(status);
     for (Finding& risk : risks_in(status.claims))
         add_risk(status, std::move(risk));
-    name_closed_peer_ports(status, facts.results);
+    name_closed_ports(status, facts.results);
     name_dead_peer_connections(status, facts.results);
 }
 

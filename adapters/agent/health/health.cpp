@@ -177,7 +177,21 @@ void Health::checked(const Findings& found) {
         return;
     }
     // If the open connection does not serve either, the cause is not the new connection.
-    if (!own_serves || ++run_.failed_connections < failed_connections_max) return;
+    if (!own_serves) {
+        const auto own = prober_.latest().find(config_.self.value);
+        if (own == prober_.latest().end() || own->second.answers) return;
+        if (const CheckOutcome cause = check_listens_for_clients(config_); !has_passed(cause))
+            note(run_.connections,
+                 {Topic::replica,
+                  config_.self,
+                  {},
+                  cause.what,
+                  "waits for etcd to answer",
+                  cause.next_step},
+                 found.began);
+        return;
+    }
+    if (++run_.failed_connections < failed_connections_max) return;
     const std::string& error =
         refusal != nullptr ? refusal->text : std::get<Unknown>(*found.read).text;
     note(run_.connections, causes::no_new_connections(config_, error, found.files), found.began);

@@ -17,6 +17,7 @@
 #include "adapters/disk/examine.hpp"
 #include "adapters/disk/separate_wal.hpp"
 #include "adapters/etcd/url.hpp"
+#include "adapters/servers/network.hpp"
 #include "adapters/status/prompt.hpp"
 #include "core/rules/etcd_versions.hpp"
 
@@ -241,6 +242,26 @@ CheckOutcome check_addresses(const AgentConfig& config) {
                 "etcd listens on " + url->host + ", and the machine no longer has that address",
                 {"give the machine that address again, or have etcd listen on its new one"});
     return check_passes();
+}
+
+CheckOutcome check_listens_for_clients(const AgentConfig& config) {
+    if (!config.adopted) return check_passes();
+    const std::string& advertised = config.network.members.at(config.self.value).client_url;
+    const auto wanted = etcd::parse_url(advertised);
+    const std::string listed =
+        config.adopted->option("listen-client-urls", "http://localhost:2379");
+    std::istringstream list(listed);
+    for (std::string text; std::getline(list, text, ',');) {
+        const auto url = etcd::parse_url(text);
+        if (!wanted || !url) return check_passes();
+        if (url->tls == wanted->tls && url->port == wanted->port &&
+            (!servers::is_loopback(url->host) || servers::is_loopback(wanted->host)))
+            return check_passes();
+    }
+    return check_fails(
+        "etcd does not answer at " + advertised + ", and its option listen-client-urls is " +
+            listed,
+        {"correct listen-client-urls, check listen-peer-urls too, and restart etcd"});
 }
 
 CheckOutcome check_certificate_files(const AgentConfig& config) {

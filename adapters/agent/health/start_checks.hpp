@@ -20,6 +20,8 @@ CheckOutcome check_data_disk(const AgentConfig& config);
 CheckOutcome check_data_files(const AgentConfig& config, pid_t etcd,
                               const std::optional<Lineage>& lineage);
 CheckOutcome check_addresses(const AgentConfig& config);
+// Fails if the options of an adopted etcd have it listen only where its own agent does not connect.
+CheckOutcome check_listens_for_clients(const AgentConfig& config);
 // Only that they can be read. A new connection shows whether they work.
 CheckOutcome check_certificate_files(const AgentConfig& config);
 // After etcd has failed to start: those of these checks that need neither etcd nor its data.

@@ -100,6 +100,14 @@ TEST_F(Claims, NameTheClosedPeerPortThatKeepsAMemberFromServing) {
     EXPECT_THAT(text(), testing::Not(HasSubstr("the port is closed")));
 }
 
+TEST_F(Claims, NameTheClosedClientPortThatKeepsALearnerFromBeingPromoted) {
+    agents[0].self.ready = false;
+    agents[0].self.role = agent::Role::learner;
+    agents[0].self.raft_index = LogIndex{7};
+    refute(2, Check::client_port, "the port is closed");
+    EXPECT_THAT(text(), HasSubstr("replica 2: the port is closed"));
+}
+
 TEST_F(Claims, NeedEachResultFromOutsideOnceThereIsOne) {
     agent::ClusterStatus merged = agent::merge({.desired = 3}, agents);
     merged.prompt = agent::prompt_of_kubectl("db", "");
