@@ -226,7 +226,10 @@ class Agent {
 
     void tick() {
         tick_timer_.set(seconds(1), [this] {
-            if (backup_) backup_->refresh();
+            if (backup_) {
+                backup_->follow_readings(claim_checks_.evidence());
+                backup_->refresh();
+            }
             outbox_.exit_for_other_release();
             health_.tick(inbox_.state(), outbox_.etcd_pid());
             health_.post_sync_time();

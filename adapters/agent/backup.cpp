@@ -249,6 +249,19 @@ void Backup::take_identity(const Result<std::string>& identity) {
     identity_ = *identity;
 }
 
+void Backup::follow_readings(const ReplicaEvidence& evidence) {
+    const auto read = std::ranges::find(evidence.results, Check::backup_read, &CheckResult::check);
+    if (read == evidence.results.end()) return;
+    if (read->truth == Truth::holds) has_restarted_for_damage_ = false;
+    const bool has_no_backup = !evidence.backup || evidence.backup->state.snapshot.empty();
+    if (read->truth != Truth::fails || !has_no_backup || phase_ != ProgramPhase::started ||
+        progress_.snapshot.empty() || !progress_.trouble.empty() ||
+        std::exchange(has_restarted_for_damage_, true))
+        return;
+    log_line_(log::Level::warning, "backup: checks the store again, because " + read->what);
+    stop();
+}
+
 void Backup::start() {
     phase_ = ProgramPhase::started;
     exits_seen_ = program_.exits();

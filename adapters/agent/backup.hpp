@@ -18,6 +18,7 @@
 #include "adapters/log/log.hpp"
 #include "adapters/process/child.hpp"
 #include "adapters/process/keeper.hpp"
+#include "adapters/status/agent_status.hpp"
 #include "adapters/status/backup_report.hpp"
 #include "core/model/command.hpp"
 #include "core/model/observation.hpp"
@@ -49,6 +50,9 @@ class Backup {
     void refresh();
     BackupReport report() const;
     std::optional<Revision> read_up_to() const;  // StorageStatus::backed_up
+    // Call it every second with what this replica's own readings of the store have found. The
+    // program looks for damage only every five minutes and at its start, so this restarts it once.
+    void follow_readings(const ReplicaEvidence& evidence);
     // A program of its own lists the store, which may hang.
     void ask(Question question);
 
@@ -97,6 +101,7 @@ class Backup {
     ProgramPhase phase_ = ProgramPhase::stopped;
     bool wanted_ = false;
     bool is_reading_ = false;
+    bool has_restarted_for_damage_ = false;     // since the last reading that passed
     std::optional<BackupSettings> settings_;    // the last ones that could be read
     std::string settings_trouble_;              // empty: the file could be read the last time
     std::optional<Variables> store_variables_;  // as they were read last

@@ -57,6 +57,21 @@ TEST_F(ClaimsOfServers, FailWhileOneServerHasAnotherDirectoryAsTheStore) {
     await_status_with("healthy: ");
 }
 
+TEST_F(ClaimsOfServers, ThatFindADamagedSnapshotLeadToANewOneAtOnce) {
+    form(3);
+    const std::filesystem::path store = dir() / "store";
+    std::filesystem::create_directory(store);
+    at('a').must({"backup", "enable", store});
+    await_status_with("one may fail; backed up ");
+    const std::string first = status(at('a'))["backup"]["snapshot"];
+    std::filesystem::resize_file(store / (first + ".db.zst"), 0);
+    await("another snapshot", [&] {
+        const std::string now = status(at('a'))["backup"].value("snapshot", "");
+        return !now.empty() && now != first;
+    });
+    await_status_with("one may fail; backed up ");
+}
+
 TEST_F(ClaimsOfServers, FailWhileOneServerCouldNotWriteTheBackup) {
     form_empty(3);
     const std::string store = dir() / "store";
