@@ -1,4 +1,7 @@
 // A control plane on kine moves into etcd when the chart is installed over its volume.
+#include <gmock/gmock.h>
+
+#include "adapters/machine/file_lock.hpp"
 #include "tests/kube/support/lifecycle.hpp"
 #include "tests/kube/support/random_kills.hpp"
 #include "tests/support/kine.hpp"
@@ -103,6 +106,38 @@ TEST_F(Migration, TakesAnEtcdThatIsWrittenToWithTheFilesOfTheValuesAndGivesItBac
     // With the files of this machine, as when pod 0 has lost its volume.
     migrate({"abort", "https://" + address, "--cert-dir", keys});
     EXPECT_TRUE(old_takes_writes());
+}
+
+TEST_F(Migration, ThatRunsIsInTheStatusKeepsARestoreOutAndOutlastsItsCommand) {
+    const Cluster old("old-store",
+                      {.replicas = 1, .set = {"policies.networkPolicy.enabled=false"}});
+    install({.replicas = 1}).await_steady(1);
+    old.await_steady(1);
+    old.etcdctl(0, {"put", "greeting", "hello"});
+    const auto plugin = [&](Words words) { return run(cluster().plugin(words)); };
+    const Ran plan =
+        plugin({"migrate", "plan", "https://q-0.q-headless." + old.space() + ".svc:2379",
+                "--cert-dir", old.volume(0) / "pki/etcd", "--output=json"});
+    ASSERT_EQ(plan.status, 0) << plan.err;
+    {
+        // The process that carries the migration out waits for this lock.
+        const auto held =
+            machine::FileLock::attempt(cluster().volume(0) / "migration/migration.lock");
+        ASSERT_TRUE(held);
+        const TempDir dir;
+        const Process apply(
+            cluster().plugin({"migrate", "apply", "--approve", Json::parse(plan.out)["plan_id"]}),
+            dir / "log");
+        cluster().await("the migration in the status", [&] {
+            return plugin({"status"}).out.find("migration from https://q-0") != std::string::npos;
+        });
+        EXPECT_THAT(plugin({"restore", "apply", "file:///none", "--approve", "0"}).err,
+                    testing::HasSubstr("a migration into this cluster is running"));
+    }
+    cluster().await("its end", [&] {
+        return plugin({"migrate", "status"}).out.find(": done") != std::string::npos;
+    });
+    EXPECT_EQ(cluster().etcdctl(0, {"get", "greeting"}), "greeting\nhello\n");
 }
 
 TEST_F(LongMigration, OfKineEndsByItselfWhereverAnAgentIsKilled) {

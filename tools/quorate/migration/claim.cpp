@@ -63,12 +63,6 @@ std::optional<OthersMigration> others_migration(const machine::Layout& layout) {
         *claim, view->state->desired.includes(keeper->replica) ? is_silent : is_lost, is_current};
 }
 
-bool migration_runs(const machine::Layout& layout) {
-    if (present(migration::MigrationFiles(layout.cluster()).request())) return true;
-    const auto other = others_migration(layout);
-    return other && other->claim.runs && other->keeper != OthersMigration::Keeper::is_lost;
-}
-
 Result<void> share_phase(const machine::Layout& layout, const migration::MigrationState& state,
                          MigrationPhase phase, Claiming claiming) {
     if (is_pod(layout)) return {};

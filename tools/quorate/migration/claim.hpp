@@ -24,9 +24,6 @@ struct OthersMigration {
 };
 std::optional<OthersMigration> others_migration(const machine::Layout& layout);
 
-// On this server or another one. False also when it has parked, or its keeper is lost.
-bool migration_runs(const machine::Layout& layout);
-
 enum class Claiming {
     holds,   // the claim must be this server's
     begins,  // or there is no claim, or its migration is done

@@ -4,6 +4,7 @@
 
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/json/codec.hpp"
+#include "adapters/json/text.hpp"
 #include "adapters/migration/client_switch.hpp"
 #include "adapters/questions/records.hpp"
 #include "core/explain.hpp"
@@ -188,6 +189,12 @@ std::optional<MigrationReport> unfinished_migration(const machine::Layout& layou
         if (is_taken_over(*state) || (!state->runs.empty() && state->runs.back().aborts))
             report.go_on = std::exchange(report.go_back, "");
     }
+    return report;
+}
+
+std::optional<MigrationReport> unfinished_migration_in(const std::string& json) {
+    const auto report = decoded<MigrationReport>(json_in(json));
+    if (!report.runs && report.go_on.empty() && report.go_back.empty()) return std::nullopt;
     return report;
 }
 

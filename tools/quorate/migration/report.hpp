@@ -41,6 +41,8 @@ std::string command_to_reopen(const std::string& source);
 
 // Of the migration into this cluster. nullopt: none runs or waits for a person.
 std::optional<MigrationReport> unfinished_migration(const machine::Layout& layout);
+// The same, from the output of `migrate status --output json`.
+std::optional<MigrationReport> unfinished_migration_in(const std::string& json);
 std::string next_steps(const MigrationReport& report);  // a line for each of its commands
 std::string render(const std::optional<MigrationReport>& report);
 nlohmann::json json_of(const std::optional<MigrationReport>& report);

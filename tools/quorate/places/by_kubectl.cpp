@@ -11,6 +11,7 @@
 #include "tools/quorate/kubernetes/fleet_survey.hpp"
 #include "tools/quorate/kubernetes/outside_checks.hpp"
 #include "tools/quorate/kubernetes/pod_rollout.hpp"
+#include "tools/quorate/migration/report.hpp"
 #include "tools/quorate/print/status_text.hpp"
 #include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/remote/forwarded_member.hpp"
@@ -67,16 +68,21 @@ Result<void> KubectlRemote::print_status(const OutputFormat& format) {
         show_polled_status(title(), [this] { return poll_status(cluster_); });
         return {};
     }
+    auto asked = std::async(std::launch::async, [this] { return unfinished_migration(); });
     kubectl::Picture seen = whole_picture(cluster_);
+    const auto migration = asked.get();
     for (Polling polling(*this, evidence_patience); lacks_evidence(seen.status) && polling.next();)
         seen = whole_picture(cluster_);
-    if (!printed(format, json_of(seen))) {
+    nlohmann::json json = json_of(seen);
+    json["migration"] = json_of(migration);
+    if (!printed(format, json)) {
         const bool is_wide = format.name == "wide" || format.is_verbose;
         const auto width = is_wide ? kubectl::Width::wide : kubectl::Width::normal;
         std::cout << render_summary(seen.status, Colour::none)
                   << (is_wide ? render_ids(seen.status) + render_claims(seen.status) : "")
                   << render_replicas(seen, width, std::time(nullptr))
-                  << render_findings(seen, describe_growth(*this, seen.status)) << std::flush;
+                  << render_findings(seen, describe_growth(*this, seen.status)) << render(migration)
+                  << std::flush;
         if (seen.status.phase == agent::Phase::paused)
             std::cout << "to start it again: " << command("resume") << std::endl;
     }
@@ -84,6 +90,12 @@ Result<void> KubectlRemote::print_status(const OutputFormat& format) {
     // A paused cluster has no pods.
     if (seen.pods.empty() || std::ranges::any_of(seen.pods, answers)) return {};
     return already_printed(FailureCause::unreachable);
+}
+
+std::optional<MigrationReport> KubectlRemote::unfinished_migration() const {
+    const auto printed =
+        cluster_.exec(cluster_.pod(Ordinal{0}), {"quorate", "migrate", "status", "--output=json"});
+    return printed ? unfinished_migration_in(*printed) : std::nullopt;
 }
 
 // To find the leader would cost a call for each pod.

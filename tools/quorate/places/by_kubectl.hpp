@@ -21,6 +21,7 @@ class KubectlRemote final : public Remote {
     Result<ClusterStatus> status() override;
     Result<void> print_status(const OutputFormat& format) override;
     Result<ServingMember> member(MemberChoice choice) override;
+    std::optional<MigrationReport> unfinished_migration() const override;
     std::string causes_outside() const override;
     bool is_in_vcluster() const override { return cluster_.is_in_vcluster(); }
     Result<std::unique_ptr<questions::Line>> line_to(Ordinal replica) const override;

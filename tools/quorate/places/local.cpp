@@ -99,7 +99,7 @@ Span LocalRemote::polling_pause(Span waited) const {
 Result<void> LocalRemote::print_status(const OutputFormat& format) {
     const auto seen = QUORATE_TRY(format.is_live ? status() : status_with_evidence(*this));
     if (format.is_live) return show_live_view(*this);
-    const auto migration = unfinished_migration(layout_);
+    const auto migration = unfinished_migration();
     nlohmann::json json = json_of(seen);
     json.emplace("migration", json_of(migration));
     if (printed(format, json)) return {};
@@ -112,11 +112,8 @@ Result<void> LocalRemote::print_status(const OutputFormat& format) {
     return {};
 }
 
-std::string LocalRemote::command_to_cancel_migration() const {
-    const auto migration = unfinished_migration(layout_);
-    if (!migration || migration->go_back.empty()) return "";
-    return migration->go_back +
-           (migration->server.empty() ? "" : ", on server " + migration->server);
+std::optional<MigrationReport> LocalRemote::unfinished_migration() const {
+    return cli::unfinished_migration(layout_);
 }
 
 Result<std::unique_ptr<questions::Line>> LocalRemote::line_to(Ordinal replica) const {

@@ -22,7 +22,7 @@ class LocalRemote : public Remote {
     Result<void> check_running() const final;
     Span polling_pause(Span waited) const final;
     Result<void> print_status(const OutputFormat& format) final;
-    std::string command_to_cancel_migration() const final;
+    std::optional<MigrationReport> unfinished_migration() const final;
     Result<std::unique_ptr<questions::Line>> line_to(Ordinal replica) const override;
 
   private:

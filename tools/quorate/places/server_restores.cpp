@@ -10,7 +10,6 @@
 #include "adapters/places/machine/generations.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/home.hpp"
-#include "tools/quorate/migration/claim.hpp"
 #include "tools/quorate/places/server.hpp"
 #include "tools/quorate/restore/restores.hpp"
 
@@ -80,11 +79,6 @@ class ServerRestores final : public Restores {
 
     // The plan stays, so that the command can be repeated however far it came.
     Result<PlannedRestore> kept_plan() const override {
-        if (migration_runs(layout_))
-            return failure_of(
-                FailureCause::refusal,
-                "a migration into this cluster is running; see quorate migrate status" +
-                    in_dir(layout_));
         const auto plan = QUORATE_TRY(as_input(read_restore_plan(layout_)));
         use_remembered_variables(layout_, plan.source.place);
         if (!is_partial_restore(plan)) return PlannedRestore{plan};

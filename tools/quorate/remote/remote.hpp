@@ -30,6 +30,7 @@ namespace quorate::cli {
 class CaStore;
 class Clients;
 class Restores;
+struct MigrationReport;
 using backup::ServingMember;
 
 struct Replica {
@@ -77,8 +78,9 @@ class Remote {
     virtual Result<ClusterStatus> status() = 0;
     // Prints all of `quorate status`.
     virtual Result<void> print_status(const OutputFormat& format) = 0;
-    // The command that cancels an unfinished migration. Empty: there is none.
-    virtual std::string command_to_cancel_migration() const { return {}; }
+    // Into this cluster (tools/quorate/migration/report.hpp). nullopt: none is known to run, or to
+    // wait for a person.
+    virtual std::optional<MigrationReport> unfinished_migration() const = 0;
 
     // Lines about causes that no journal has. May be empty.
     virtual std::string causes_outside() const { return {}; }

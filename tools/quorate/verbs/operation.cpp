@@ -3,6 +3,7 @@
 
 #include <iostream>
 
+#include "tools/quorate/migration/report.hpp"
 #include "tools/quorate/remote/target.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
@@ -13,9 +14,10 @@ Result<void> abort_operation(const TargetArguments& arguments) {
     auto target = QUORATE_TRY(find_remote(arguments, Needs::agents));
     const auto running = QUORATE_TRY(last_operation(*target));
     if (!running || has_ended(*running)) {
-        if (const std::string cancel = target->command_to_cancel_migration(); !cancel.empty())
+        if (const auto other = target->unfinished_migration(); other && !other->go_back.empty())
             return failure_of(FailureCause::refusal,
-                              "a migration is unfinished; to cancel it: " + cancel);
+                              "a migration is unfinished; to cancel it: " + other->go_back +
+                                  (other->server.empty() ? "" : ", on server " + other->server));
         std::cout << "no operation is running; nothing was changed" << std::endl;
         return {};
     }

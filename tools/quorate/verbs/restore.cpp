@@ -12,6 +12,7 @@
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/accept_loss.hpp"
 #include "tools/quorate/home.hpp"
+#include "tools/quorate/migration/report.hpp"
 #include "tools/quorate/remote/last_words.hpp"
 #include "tools/quorate/remote/target.hpp"
 #include "tools/quorate/restore/apply.hpp"
@@ -70,6 +71,11 @@ class RestoreCommand {
                 "a migration has closed this cluster, and after a restore both would take "
                 "writes; restore the new cluster, or first reopen this one: see " +
                     target->command("status"));
+        if (action != &RestoreCommand::plan)
+            if (const auto migration = target->unfinished_migration(); migration && migration->runs)
+                return failure_of(
+                    FailureCause::refusal,
+                    "a migration into this cluster is running; see " + target->command("status"));
         RestoreCommand command(arguments, *target, *restores, arguments.timeout);
         return (command.*action)();
     }
