@@ -6,6 +6,7 @@
 #include <string_view>
 #include <utility>
 
+#include "adapters/base/utc_stamp.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/json/field.hpp"
 #include "adapters/kube/store.hpp"
@@ -54,6 +55,14 @@ std::vector<Condition> conditions_in(const Json& pod) {
     return found;
 }
 
+std::optional<Instant> conditions_written_at(const Json& pod) {
+    std::optional<Instant> last;
+    for (const Json& one : field(pod, "/status/conditions"))
+        if (text_field(one, "/type").starts_with(domain))
+            last = std::max(last, parse_rfc3339(text_field(one, "/lastProbeTime")));
+    return last;
+}
+
 PodConditions::PodConditions(std::shared_ptr<const Client> client, Pod pod, ConditionPace pace)
     : client_(std::move(client)), pod_(std::move(pod)), pace_(pace), thread_([this] { run(); }) {}
 
@@ -93,7 +102,12 @@ void PodConditions::run() {
     Span retry;
     std::unique_lock lock(mutex_);
     for (;;) {
-        changed_.wait(lock, [this] { return stopping_ || wanted_ != published_; });
+        const auto has_work = [this] { return stopping_ || wanted_ != published_; };
+        if (published_.empty())
+            changed_.wait(lock, has_work);
+        else
+            changed_.wait_for(lock, std::chrono::microseconds((renew_at_ - clock::since_boot()).us),
+                              has_work);
         if (stopping_) return;
         Span wait = failures_ == 0 ? pace_.settle : retry;
         if (written_at_ != Instant{})
@@ -124,6 +138,8 @@ bool PodConditions::write(const std::vector<Condition>& wanted) {
     for (const Condition& one : wanted)
         if (const Condition* before = find(*there_, one.type); before == nullptr || *before != one)
             differ.push_back(one);
+    if (differ.empty() && !wanted.empty() && clock::since_boot() >= renew_at_)
+        differ.push_back(wanted.front());
     if (differ.empty()) return true;
     written_at_ = clock::since_boot();
     return patch(differ);
@@ -137,7 +153,8 @@ bool PodConditions::patch(const std::vector<Condition>& conditions) {
         Json condition = {{"type", std::string(domain) + one.type},
                           {"status", text_of(one.status)},
                           {"reason", one.reason},
-                          {"message", one.message}};
+                          {"message", one.message},
+                          {"lastProbeTime", micro_time(clock::wall())}};
         // Set only when the status changes, not when only the text does. Left out, the old time
         // stays.
         const Condition* before = find(*there_, one.type);
@@ -149,6 +166,12 @@ bool PodConditions::patch(const std::vector<Condition>& conditions) {
     const auto answer = client_->patch_status(resource, body, patch_deadline);
     if (answer && answer->ok()) {
         there_ = conditions_in(answer->body);
+        renew_at_ = clock::since_boot() + pace_.renewal;
+        if (conditions.empty()) {
+            const Span age =
+                clock::wall() - conditions_written_at(answer->body).value_or(Instant{});
+            renew_at_ = renew_at_ - (age < Span{} ? pace_.renewal : std::min(age, pace_.renewal));
+        }
         complained_.clear();
         return true;
     }

@@ -1,7 +1,7 @@
 // Writes the conditions of the agent's own pod, for `kubectl wait` and `kubectl describe pod`. Each
 // type has the domain `quorate/` before it (core/v1 PodCondition; the kubelet leaves this part of
-// the status to others). Only conditions that changed are written, and without a change no request
-// is sent.
+// the status to others). Only conditions that changed are written. Without a change, one is written
+// again every ten minutes: else nothing would distinguish an idle agent from one that cannot write.
 #pragma once
 
 #include <condition_variable>
@@ -20,6 +20,10 @@ namespace quorate::kube {
 
 // The conditions of a pod that Quorate writes, without their domain.
 std::vector<Condition> conditions_in(const Json& pod);
+// When the pod's agent last wrote one of them, by the agent's wall clock. All were right then.
+std::optional<Instant> conditions_written_at(const Json& pod);
+
+inline constexpr Span condition_renewal = minutes(10);
 
 // Conditions that change often must not fill the host's etcd.
 struct ConditionPace {
@@ -29,6 +33,7 @@ struct ConditionPace {
     // After a failed call. The pause doubles with each failure in a row.
     Span retry_min = seconds(5);
     Span retry_max = minutes(2);
+    Span renewal = condition_renewal;
 };
 
 class PodConditions final : public Conditions {
@@ -60,6 +65,7 @@ class PodConditions final : public Conditions {
     // Used only by the writing thread.
     std::optional<std::vector<Condition>> there_;  // in the pod, according to the last answer
     Instant written_at_;                           // since boot; zero: not written yet
+    Instant renew_at_;                             // since boot
     std::string complained_;
 
     mutable std::mutex mutex_;

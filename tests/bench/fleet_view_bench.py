@@ -1,11 +1,13 @@
 #!/usr/bin/env python3
 """`kubectl quorate status --all-namespaces` against `kubectl get pods --all-namespaces`; prints one JSON object.
 
-    tests/bench/fleet_view_bench.py [--clusters 1000] [--repeat 5] [--quorate build/tools/quorate/quorate]
+    tools/e2e-kube up && tools/image quorate.tar && tools/e2e-kube import quorate.tar
+    tools/e2e-kube run tests/bench/fleet_view_bench.py [--clusters 1000] [--repeat 5] [--quorate build/tools/quorate/quorate]
 
-It starts an etcd and a kube-apiserver (tools/kube-versions) on loopback, without nodes or controllers. Each cluster is
-the chart's StatefulSet and three pods of its template, as objects only. In one of a hundred clusters, a node does not
-answer. The ratio is of the medians of alternating runs; it is a target to look at, never a gate.
+Three real clusters are brought into several states, one of them with a node off. Their objects are then copied, again
+and again, into a second API server on loopback, which has no nodes or controllers. The view must call each copy healthy
+exactly if `status` said so of the real cluster. The ratio is of the medians of alternating runs; it is a target to look
+at, never a gate.
 """
 
 import argparse
@@ -22,6 +24,8 @@ import sys
 import tempfile
 import time
 from concurrent.futures import ThreadPoolExecutor
+
+from kube_bench import Supervised, kubectl, run
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 TOKEN = "bench"
@@ -91,59 +95,81 @@ def api_server(programs, home):
         yield port
 
 
-def pod_status(node_answers):
-    def condition(kind, status="True", reason="", message=""):
-        return {"type": kind, "status": status, "reason": reason, "message": message,
-                "lastTransitionTime": "2027-01-01T00:00:00Z"}
-    return {"phase": "Running", "containerStatuses": [
-        {"name": "quorate", "ready": True, "state": {"running": {"startedAt": "2027-01-01T00:00:00Z"}}}],
-        "conditions": [
-            *map(condition, ("PodReadyToStartContainers", "Initialized", "ContainersReady", "PodScheduled")),
-            condition("Ready", str(node_answers)),
-            condition("quorate/Member", "True", "Voter", "serves as a voter"),
-            condition("quorate/Quorum", "True", "VotersServe", "3 of 3 voters answer"),
-            condition("quorate/Problem", "False", "Healthy", "the cluster is steady, and the checks of this replica have passed"),
-            condition("quorate/Summary", "True", "Reported", "etcd=3.6.16 quorate=0.1.0 space=0% backup=ok")]}
+def real_samples(plugin):
+    """The objects of real clusters, each with the first line of its `status` at that time."""
+    def sample(release):
+        line = run(plugin, "status", "--namespace", release.space, check=False).splitlines()[0]
+        statefulset, *pods = json.loads(kubectl("--namespace", release.space, "get", "statefulsets,pods", "--output=json"))["items"]
+        return {"status": line, "statefulset": statefulset, "pods": pods}
+
+    with contextlib.ExitStack() as stack:
+        sound = Supervised(3)
+        single = Supervised(1)
+        failing = Supervised(1, ["quorate.backup.continuous=true", "quorate.backup.store=s3://none/q"])
+        releases = (sound, single, failing)
+        for release in releases:
+            stack.callback(release.end)
+        for release in releases:
+            release.await_steady()
+        sound.await_conditions()
+        kubectl("--namespace", single.space, "wait", "pod/q-0", "--for=condition=quorate/Problem=False", "--timeout=5m")
+        kubectl("--namespace", failing.space, "wait", "pod/q-0", "--for=condition=quorate/Problem", "--timeout=5m")
+        samples = [sample(release) for release in releases]
+
+        node = samples[1]["pods"][0]["spec"]["nodeName"]
+        run(ROOT / "tools/e2e-kube", "node-stop", node)
+        stack.callback(run, ROOT / "tools/e2e-kube", "node-start", node)
+        kubectl("--namespace", single.space, "wait", "pod/q-0", "--for=condition=Ready=False", "--timeout=5m")
+        samples += [sample(release) for release in releases]
+    return samples
 
 
-def create_clusters(port, statefulset, numbers):
+def create_clusters(port, samples, numbers):
+    def copy(original):
+        metadata = {key: original["metadata"].get(key) for key in ("name", "labels", "annotations")}
+        return {"metadata": metadata, "spec": original["spec"]}
+
     api = Api(port)
-    template = statefulset["spec"]["template"]
     for number in numbers:
-        space = f"team-{number}"
+        space, sample = f"team-{number}", sample_of(number, samples)
         api.call("POST", "/api/v1/namespaces", {"metadata": {"name": space}})
-        api.call("POST", f"/apis/apps/v1/namespaces/{space}/statefulsets",
-                 {**statefulset, "metadata": {**statefulset["metadata"], "namespace": space}})
-        for replica in range(3):
-            claim = {"name": "data", "persistentVolumeClaim": {"claimName": f"data-db-{replica}"}}
-            spec = {**template["spec"], "nodeName": f"node-{replica}", "volumes": [claim, *template["spec"]["volumes"]]}
-            pods = f"/api/v1/namespaces/{space}/pods"
-            api.call("POST", pods, {"metadata": {**template["metadata"], "name": f"db-{replica}"}, "spec": spec})
-            api.call("PATCH", f"{pods}/db-{replica}/status", {"status": pod_status(replica > 0 or number % 100 > 0)})
+        for group, kind, original in [("apis/apps", "statefulsets", sample["statefulset"]),
+                                      *(("api", "pods", pod) for pod in sample["pods"])]:
+            path = f"/{group}/v1/namespaces/{space}/{kind}"
+            api.call("POST", path, copy(original))
+            api.call("PATCH", f"{path}/{original['metadata']['name']}/status", {"status": original["status"]})
+
+
+def sample_of(number, samples):
+    """Most clusters are healthy, and have three pods."""
+    return samples[number % 100 if number % 100 < len(samples) else 0]
+
+
+def disagreements(view, samples):
+    def agrees(row):
+        sample = sample_of(int(row["namespace"].removeprefix("team-")), samples)
+        return (row["state"] == "healthy") == sample["status"].startswith("healthy")
+    return [row for row in view["clusters"] if not agrees(row)]
 
 
 def measure(options, home, kube):
     programs = max(path.parent for path in kube.glob("*/kube-apiserver"))
+    (home / "kubectl-quorate").symlink_to(options.quorate.resolve())
+    samples = real_samples(home / "kubectl-quorate")
     with api_server(programs, home) as port:
         (home / "config").write_text(json.dumps({
             "apiVersion": "v1", "kind": "Config", "current-context": "c",
             "contexts": [{"name": "c", "context": {"cluster": "k", "user": "u"}}],
             "clusters": [{"name": "k", "cluster": {"server": f"https://127.0.0.1:{port}", "insecure-skip-tls-verify": True}}],
             "users": [{"name": "u", "user": {"token": TOKEN}}]}))
-        (home / "kubectl-quorate").symlink_to(options.quorate.resolve())
         env = {"PATH": str(programs), "HOME": str(home), "KUBECONFIG": str(home / "config")}
-        rendered = output(kube / "helm/helm", "template", "db", ROOT / "deploy/chart", "--kube-version=1.33.0",
-                          "--show-only=templates/statefulset.yaml",
-                          "--set=controlPlane.statefulSet.highAvailability.replicas=3")
-        statefulset = json.loads(output("kubectl", "create", "--dry-run=client", "--validate=false", "--output=json",
-                                        "--filename=-", input=rendered, env=env))
         with ThreadPoolExecutor(WRITERS) as threads:
-            list(threads.map(lambda first: create_clusters(port, statefulset, range(first, options.clusters, WRITERS)),
+            list(threads.map(lambda first: create_clusters(port, samples, range(first, options.clusters, WRITERS)),
                              range(WRITERS)))
 
         view = [home / "kubectl-quorate", "status", "--all-namespaces"]
         before = Api(port).lists()
-        last_line = output(*view, env=env).splitlines()[-1]
+        rows = json.loads(output(*view, "--output=json", env=env))
         pages = Api(port).lists() - before
         get = ["kubectl", "get", "pods", "--all-namespaces"]
         commands = {"view_s": view, "get_pods_s": get, "get_pods_json_s": [*get, "--output=json"]}
@@ -154,7 +180,9 @@ def measure(options, home, kube):
                 subprocess.run(command, check=True, stdout=subprocess.DEVNULL, env=env)
                 seen[name].append(time.monotonic() - begun)
     medians = {name: round(statistics.median(times), 3) for name, times in seen.items()}
-    return {"last_line": last_line, "pages": pages, **medians,
+    states = {row["namespace"]: f"{row['state']}: {row['cause'] or ''}" for row in rows["clusters"]}
+    return {"samples": [{"status": one["status"], "view": states.get(f"team-{number}")} for number, one in enumerate(samples)],
+            "totals": rows["totals"], "disagreements": len(disagreements(rows, samples)), "pages": pages, **medians,
             "ratio": round(medians["view_s"] / medians["get_pods_s"], 2), "target": 2}
 
 

@@ -72,6 +72,14 @@ bool has(const std::string& text, const std::string& part) {
 TEST_F(Kubectl, StatusExplainAndMembersDescribeALiveCluster) {
     form();
     await_status_steady();
+    cluster().await("healthy in the view of all namespaces", [&] {
+        const Json view = Json::parse(
+            run({cluster().plugin({}).front(), "status", "--all-namespaces", "--output=json"}).out,
+            nullptr, false);
+        return view.is_object() && std::ranges::any_of(view["clusters"], [&](const Json& one) {
+                   return one["namespace"] == cluster().space() && one["state"] == "healthy";
+               });
+    });
     // On a slow machine an answer may be missing, so each output is awaited.
     std::string table;
     await_output({"status"}, "healthy: 3 of 3 serve, one may fail", table);

@@ -4,6 +4,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "adapters/clock/clock.hpp"
+#include "adapters/kube/store.hpp"
 #include "tests/contract/kube/api_server.hpp"
 
 namespace quorate::kube {
@@ -115,12 +117,29 @@ TEST_F(ConditionsOfAPod, WhatIsThereIsNotWrittenAgain) {
     const std::string name = fresh_name();
     const auto client = shared_server().client();
     const std::string uid = create(*client, name);
-    leave(*client, name, {{"status", "True"}, {"reason", "Voter"}, {"message", "a line"}});
+    leave(*client, name,
+          {{"status", "True"},
+           {"reason", "Voter"},
+           {"message", "a line"},
+           {"lastProbeTime", micro_time(clock::wall())}});
     const Json before = read(*client, name);
     const auto conditions = of(client, name, uid);
     conditions->are({member(Status::yes)});
     ASSERT_TRUE(eventually([&] { return conditions->published(); }));
     EXPECT_EQ(read(*client, name), before);
+}
+
+TEST_F(ConditionsOfAPod, AreRenewedWithoutAChange) {
+    const std::string name = fresh_name();
+    const auto client = shared_server().client();
+    ConditionPace pace = at_once;
+    pace.renewal = milliseconds(500);
+    const auto conditions = of(client, name, create(*client, name), pace);
+    conditions->are({member(Status::yes)});
+    ASSERT_TRUE(eventually([&] { return conditions->published(); }));
+    const auto first = conditions_written_at(read(*client, name));
+    ASSERT_TRUE(first);
+    EXPECT_TRUE(eventually([&] { return conditions_written_at(read(*client, name)) > first; }));
 }
 
 TEST_F(ConditionsOfAPod, AnotherWriteWaitsForItsTime) {

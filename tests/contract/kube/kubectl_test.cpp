@@ -6,6 +6,7 @@
 #include <csignal>
 #include <fstream>
 
+#include "adapters/clock/clock.hpp"
 #include "adapters/kube/pki.hpp"
 #include "tests/contract/kube/api_server.hpp"
 #include "tests/support/terminal.hpp"
@@ -166,7 +167,8 @@ struct AllNamespaces : KubectlQuorate {
               "containerStatuses": [{"name": "quorate", "state": {"running": {}}}],
               "conditions": [{"type": "Ready", "status": "True"},
                              {"type": "quorate/Member", "status": "True"},
-                             {"type": "quorate/Problem", "status": "False"}]}})"});
+                             {"type": "quorate/Problem", "status": "False",
+                              "lastProbeTime": ")" + micro_time(clock::wall()) + R"("}]}})"});
     }
 };
 

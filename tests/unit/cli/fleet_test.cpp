@@ -6,6 +6,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "adapters/base/utc_stamp.hpp"
 #include "adapters/status/claims.hpp"
 #include "tests/unit/cli/healthy_agents.hpp"
 
@@ -42,8 +43,11 @@ struct Fleet : testing::Test {
         const char* status = one.status == Condition::Status::yes  ? "True"
                              : one.status == Condition::Status::no ? "False"
                                                                    : "Unknown";
-        return {
-            {"type", type}, {"status", status}, {"reason", one.reason}, {"message", one.message}};
+        return {{"type", type},
+                {"status", status},
+                {"reason", one.reason},
+                {"message", one.message},
+                {"lastProbeTime", written_at}};
     }
     // Its first two conditions are Ready and ContainersReady.
     Json pod_of(std::size_t replica) const {
@@ -68,7 +72,7 @@ struct Fleet : testing::Test {
         FleetPods pods;
         for (std::size_t i = 0; i < objects.size(); ++i)
             if (!objects[i].is_null())
-                pods[{"ns", "db-" + std::to_string(i)}] = fleet_pod_in(objects[i]);
+                pods[{"ns", "db-" + std::to_string(i)}] = fleet_pod_in(objects[i], now);
         return judge_cluster(set, pods);
     }
     static void expect_unknown(const FleetRow& row, const std::string& cause) {
@@ -78,6 +82,8 @@ struct Fleet : testing::Test {
 
     std::vector<agent::AgentStatus> agents = test::healthy_agents(3);
     FleetSet set{"ns", "db", 3};
+    static constexpr const char* written_at = "2027-01-01T12:00:00Z";
+    Instant now = *parse_rfc3339(written_at);
 };
 
 TEST_F(Fleet, AClusterWithAllEvidenceIsHealthy) {
@@ -170,6 +176,19 @@ TEST_F(Fleet, ConditionsOnANodeThatDoesNotAnswerDoNotCount) {
     EXPECT_EQ(found.serving, 2U);
 }
 
+TEST_F(Fleet, ConditionsThatAreNotRenewedDoNotCount) {
+    now = now + minutes(14);
+    EXPECT_EQ(row().state, FleetState::healthy);
+    now = now + minutes(2);
+    expect_unknown(row(), "pod db-0 has an agent that has not written to the API server for 16");
+}
+
+// They would look new for as long as that clock is ahead.
+TEST_F(Fleet, ConditionsFromTheFutureDoNotCount) {
+    now = now + minutes(-6);
+    expect_unknown(row(), "pod db-0 has a clock that is ahead");
+}
+
 TEST_F(Fleet, NoPodMayBeMissingEndingSurplusUnreadyOrSilent) {
     expect_unknown(row([](auto& pods) { pods[0] = nullptr; }), "pod db-0 does not exist");
     expect_unknown(row([](auto& pods) { pods[0]["metadata"]["deletionTimestamp"] = "now"; }),
@@ -213,6 +232,14 @@ TEST_F(Fleet, TheAgentMayBeASidecar) {
         Json::parse(R"({"spec":{"template":{"spec":{"initContainers":[{"name":"quorate"}]}}}})")));
     EXPECT_FALSE(fleet_set_in(
         Json::parse(R"({"spec":{"template":{"spec":{"containers":[{"name":"etcd"}]}}}})")));
+}
+
+TEST_F(Fleet, AVirtualClusterWhoseValuesHaveDroppedTheAgentIsAProblem) {
+    const auto found = fleet_set_in(Json::parse(R"({"metadata": {"namespace": "ns", "name": "db"},
+        "spec": {"replicas": 3, "selector": {"matchLabels": {"app": "vcluster"}}}})"));
+    ASSERT_TRUE(found);
+    set = *found;
+    EXPECT_EQ(row().state, FleetState::problem);
 }
 
 TEST_F(Fleet, PodsThatKeepTheLabelsOfAFormerChartAreSelected) {

@@ -19,6 +19,9 @@ namespace {
 // Any account that may patch the status of a pod can write its conditions.
 constexpr std::size_t fleet_cause_bytes_max = 2'048;
 
+// For retries of a write, and for clocks that differ.
+constexpr Span renewal_margin = minutes(5);
+
 // The agent runs in a container, or in an init container that stays (a native sidecar).
 const Json* agent_among(const Json& containers, const Json& init_containers) {
     for (const Json* list : {&containers, &init_containers})
@@ -33,7 +36,7 @@ bool has_true_condition(const Json& pod, const std::string& type) {
     });
 }
 
-std::string why_stale(const Json& pod) {
+std::string why_stale(const Json& pod, Instant now) {
     const Json* agent = agent_among(field(pod, "/status/containerStatuses"),
                                     field(pod, "/status/initContainerStatuses"));
     const std::string phase = text_field(pod, "/status/phase");
@@ -48,6 +51,12 @@ std::string why_stale(const Json& pod) {
     if (!kube::is_ready(pod) && has_true_condition(pod, "ContainersReady") &&
         field(pod, "/spec/readinessGates").empty())
         return "is on the node " + text_field(pod, "/spec/nodeName") + ", which does not answer";
+    const std::optional<Instant> written = kube::conditions_written_at(pod);
+    if (!written) return "has no conditions of its agent yet";
+    if (*written > now + renewal_margin) return "has a clock that is ahead of this machine's";
+    if (const Span age = now - *written; age > kube::condition_renewal + renewal_margin)
+        return "has an agent that has not written to the API server for " +
+               std::to_string(age.us / minutes(1).us) + " minutes";
     return "";
 }
 
@@ -170,7 +179,8 @@ std::string fleet_totals(const std::vector<FleetRow>& rows) {
 
 std::optional<FleetSet> fleet_set_in(const Json& statefulset) {
     if (agent_among(field(statefulset, "/spec/template/spec/containers"),
-                    field(statefulset, "/spec/template/spec/initContainers")) == nullptr)
+                    field(statefulset, "/spec/template/spec/initContainers")) == nullptr &&
+        !has_lost_its_agent(statefulset))
         return std::nullopt;
     FleetSet set{text_field(statefulset, "/metadata/namespace"),
                  text_field(statefulset, "/metadata/name")};
@@ -179,14 +189,15 @@ std::optional<FleetSet> fleet_set_in(const Json& statefulset) {
             std::clamp<std::int64_t>(number_field(statefulset, "/spec/replicas"), 0, INT32_MAX));
     set.is_changing = has_pods_of_former_template(statefulset, set.replicas) ||
                       !field(statefulset, "/metadata/deletionTimestamp").is_null();
+    set.has_lost_its_agent = has_lost_its_agent(statefulset);
     set.pod_label =
         text_field(statefulset, "/spec/template/metadata/labels/app.kubernetes.io~1name");
     return set;
 }
 
-FleetPod fleet_pod_in(const Json& pod) {
+FleetPod fleet_pod_in(const Json& pod, Instant now) {
     FleetPod found{.node = text_field(pod, "/spec/nodeName"),
-                   .stale_because = why_stale(pod),
+                   .stale_because = why_stale(pod, now),
                    .is_ready = kube::is_ready(pod),
                    .is_terminating = !field(pod, "/metadata/deletionTimestamp").is_null()};
     for (Condition& one : kube::conditions_in(pod)) {
@@ -216,6 +227,7 @@ FleetRow judge_cluster(const FleetSet& set, const FleetPods& pods) {
         row.cause = cause.empty() ? "" : fleet_cause(cause, set);
         return row;
     };
+    if (set.has_lost_its_agent) return is(FleetState::problem, lost_agent_cause);
     if (const std::string problem = gravest_problem(replicas); !problem.empty())
         return is(FleetState::problem, problem);
     if (const std::string missing = missing_evidence(set, replicas); !missing.empty())

@@ -2,7 +2,7 @@
 // alone. No agent is asked. Pure.
 //
 // A condition stays when its agent ends, so it counts only while the kubelet reports that agent's
-// container as running, and the node answers.
+// container as running, the node answers, and the agent renews it.
 #pragma once
 
 #include <cstdint>
@@ -24,6 +24,7 @@ struct FleetSet {
     std::uint32_t replicas = 1;
     bool is_changing = false;    // Kubernetes has pods of it to replace, or deletes it
     std::string pod_label = {};  // app.kubernetes.io/name of its pods; empty: they have none
+    bool has_lost_its_agent = false;
 };
 struct FleetPod {
     std::string node = {};
@@ -38,9 +39,9 @@ using FleetPods = std::map<std::pair<std::string, std::string>, FleetPod>;  // b
 
 inline constexpr const char* fleet_label = "app.kubernetes.io/name";
 
-// nullopt: its pods have no container with an agent.
+// nullopt: its pods are not meant to have an agent.
 std::optional<FleetSet> fleet_set_in(const nlohmann::json& statefulset);
-FleetPod fleet_pod_in(const nlohmann::json& pod);
+FleetPod fleet_pod_in(const nlohmann::json& pod, Instant now);  // now: wall time
 
 // A label selector that matches all pods of these. Empty: only one that matches every pod does.
 std::string pod_selector_for(const std::vector<FleetSet>& sets);

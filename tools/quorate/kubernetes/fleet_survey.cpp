@@ -4,6 +4,7 @@
 #include <functional>
 
 #include "adapters/base/url.hpp"
+#include "adapters/clock/clock.hpp"
 #include "adapters/json/field.hpp"
 #include "adapters/json/reader.hpp"
 
@@ -63,7 +64,7 @@ Result<std::vector<FleetRow>> survey_fleet(const CommonArguments& arguments,
             const std::string name = text_field(object, "/metadata/name");
             const std::pair owner(space, name.substr(0, name.rfind('-')));
             if (std::ranges::binary_search(sets, owner, {}, key_of))
-                pods[{space, name}] = fleet_pod_in(object);
+                pods[{space, name}] = fleet_pod_in(object, clock::wall());
         }));
     std::vector<FleetRow> rows;
     for (const FleetSet& set : sets)

@@ -7,6 +7,7 @@
 
 #include "adapters/json/field.hpp"
 #include "adapters/kube/stuck_pods.hpp"
+#include "adapters/kube/vcluster.hpp"
 #include "adapters/status/findings.hpp"
 #include "tools/quorate/remote/unfinished_change.hpp"
 
@@ -48,7 +49,8 @@ std::optional<Finding> waiting_pod(const Cluster& cluster, const Pod& pod) {
 
 std::optional<Finding> stuck_pod(const Cluster& cluster, const Pod& pod) {
     // The controller replaces it only once the later pods are ready, and they need its data.
-    const bool lacks_agent = cluster.is_in_vcluster() && pod.object.is_object() &&
+    const bool lacks_agent = !has_lost_its_agent(cluster.statefulset()) &&
+                             cluster.is_in_vcluster() && pod.object.is_object() &&
                              !is_terminating(pod) && container_in(pod.object, "quorate").is_null();
     if (!lacks_agent && (!rolls_by_itself(cluster.statefulset()) ||
                          !kube::holds_up_rollout(pod.object, cluster.statefulset())))
@@ -116,6 +118,11 @@ bool has_pods_of_former_template(const Json& statefulset, std::uint32_t replicas
                 replicas);
 }
 
+bool has_lost_its_agent(const Json& statefulset) {
+    return kube::is_of_vcluster(statefulset) &&
+           container_in(field(statefulset, "/spec/template"), "quorate").is_null();
+}
+
 void add_pod_rollout(const Cluster& cluster, Picture& picture) {
     agent::ClusterStatus& status = picture.status;
     const auto add = [&status](const std::optional<Finding>& finding) {
@@ -126,6 +133,14 @@ void add_pod_rollout(const Cluster& cluster, Picture& picture) {
         add(waiting_pod(cluster, pod));
     for (const Pod& pod : cluster.pods())
         add(stuck_pod(cluster, pod));
+    if (has_lost_its_agent(cluster.statefulset()))
+        add(Finding{Topic::replica,
+                    std::nullopt,
+                    Instant{},
+                    lost_agent_cause,
+                    "does not run in new pods",
+                    {"make quorate.yaml from your vcluster.yaml, upgrade with quorate.yaml as the "
+                     "last values file, and delete the pods that have no agent"}});
     // Without the right to read Services, status still shows the rest.
     if (const auto change = unfinished_change(cluster).value_or(std::nullopt))
         add(finding_of(cluster, *change));

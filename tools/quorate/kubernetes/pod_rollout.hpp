@@ -13,4 +13,11 @@ bool has_pods_of_former_template(const Json& statefulset, std::uint32_t replicas
 // replaced, the phase is "rolling-out" instead of "steady", so `wait` waits for them.
 void add_pod_rollout(const Cluster& cluster, Picture& picture);
 
+// Of a StatefulSet with Quorate's label. Helm replaces lists, so a values file after quorate.yaml
+// can take the agent out of vCluster's pods.
+bool has_lost_its_agent(const Json& statefulset);
+inline constexpr const char* lost_agent_cause =
+    "the StatefulSet has no container quorate: other values have replaced "
+    "controlPlane.statefulSet.initContainers of quorate.yaml";
+
 }  // namespace quorate::cli::kubectl
