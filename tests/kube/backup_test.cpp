@@ -85,6 +85,7 @@ TEST_F(Backup, BringsKeysUsersAndRolesBackAfterEverythingButTheStoreWasDeleted) 
     cluster().must_kubectl({"delete", "configmaps,secrets,leases", "--all"});
     cluster().install();
     cluster().upgrade({await_printed("--set (quorate.beginFrom.store=[^; ]+)")});
+    if (cluster().is_in_vcluster()) cluster().must_kubectl({"delete", "pods", "--all"});
     cluster().await_steady(3);
     EXPECT_EQ(etcdctl({"get", "", "--prefix"}), "greeting\nhello\nlater\nalso\n");
     EXPECT_EQ(etcdctl({"user", "list"}), "quorate client\nroot\n");
@@ -148,8 +149,11 @@ TEST_F(Backup, BringsItsCaAndNamedSecretsBackButReplacesNoSecretThatExists) {
     EXPECT_EQ(data_of("tokens"), tokens);
     EXPECT_EQ(data_of("q-etcd-certs"), ca);
     EXPECT_EQ(data_of("other"), other);
-    EXPECT_NE(cluster().logs(0).find("other: differs from the one in the backup"),
-              std::string::npos);
+    cluster().await("the Event about the Secret that was kept", [&] {
+        return cluster()
+                   .kubectl({"get", "events", "--field-selector=reason=SecretNotRestored"})
+                   .out.find("other: differs from the one in the backup") != std::string::npos;
+    });
     cluster().await_steady(1);
     EXPECT_EQ(etcdctl({"get", "greeting"}), "greeting\nhello\n");
 }

@@ -112,9 +112,10 @@ Result<void> check_empty_beginning(const agent::AgentConfig& agent, RecordStore&
     const kube::ValuesCommand upgrade = values_command();
     return agent::check_new_cluster_beside(
         backups,
-        "to restore a backup, run its command, with the chart that you installed as CHART; to "
-        "begin empty, run " +
-            upgrade.line + " --set quorate.beginFrom.empty=true" + upgrade.afterwards,
+        std::string("to restore a backup, run its command") +
+            (vcluster_volume() ? "" : ", with the chart that you installed as CHART") +
+            "; to begin empty, run " + upgrade.line + " --set quorate.beginFrom.empty=true" +
+            upgrade.afterwards,
         std::nullopt, backup::helm_upgrade_for(upgrade.line, backups));
 }
 
@@ -122,7 +123,7 @@ Result<void> check_empty_beginning(const agent::AgentConfig& agent, RecordStore&
 
 Result<void> restore_identity(const agent::AgentConfig& agent, RecordStore& store,
                               const kube::Client& client, const kube::Names& names,
-                              const Warn& warn) {
+                              Notices& notices, const Warn& warn) {
     const auto settings =
         agent::read_backup_settings(agent.backup->settings).value_or(std::nullopt);
     if (!settings || !settings->with_identity || !volume_is_empty(agent) ||
@@ -151,7 +152,14 @@ Result<void> restore_identity(const agent::AgentConfig& agent, RecordStore& stor
         }
         warn("no volume has data; taking the CA and the Secrets of snapshot " +
              (*former)->snapshot);
-        return create_secrets_of((*former)->identity, client, names, settings->kept_secrets, warn);
+        // Only the first pod gets here, and its log ends with it.
+        const auto not_restored = [&](const std::string& line) {
+            warn(line);
+            notices.report(
+                {Notice::Kind::warning, Notice::About::cluster, "SecretNotRestored", line});
+        };
+        return create_secrets_of((*former)->identity, client, names, settings->kept_secrets,
+                                 not_restored);
     });
 }
 

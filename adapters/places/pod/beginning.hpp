@@ -18,6 +18,7 @@
 #include "adapters/config/agent_config.hpp"
 #include "adapters/kube/client.hpp"
 #include "adapters/kube/store.hpp"
+#include "adapters/ports/notices.hpp"
 #include "adapters/ports/record_store.hpp"
 #include "adapters/seed/restored_data.hpp"
 
@@ -29,7 +30,7 @@ namespace quorate::pod {
 // identity cannot be read, or a person must say how the cluster is to begin; then no CA was made.
 Result<void> restore_identity(const agent::AgentConfig& agent, RecordStore& store,
                               const kube::Client& client, const kube::Names& names,
-                              const Warn& warn);
+                              Notices& notices, const Warn& warn);
 
 // Called before the agent starts: sets Settings::begins_with, so that replica 0 requests the
 // restore when no volume has data (row O03). Refused: a person must say how the cluster is to

@@ -144,7 +144,8 @@ agent::AgentResult PodPlace::prepare(agent::AgentConfig& config) {
                                   pod.name() + "\n" + spec_.config.home + "\n");
         !noted)
         return ends_with(Exit::failed, noted.error());
-    if (auto restored = restore_identity(config, *store_, *spec_.client, pod.names, spec_.warn);
+    if (auto restored =
+            restore_identity(config, *store_, *spec_.client, pod.names, *events_, spec_.warn);
         !restored)
         return ends_with(Exit::snapshot, restored.error());
     // These two run at once, since one waits for a program and the other for the API server.

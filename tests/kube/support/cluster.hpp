@@ -42,6 +42,7 @@ class Cluster {
 
     // --- Queries ------------------------------------------------------------------------------
     const std::string& space() const { return space_; }
+    bool is_in_vcluster() const { return options_.is_in_vcluster; }
     Json pod(int ordinal) const;  // null: there is none
     std::string pod_uid(int ordinal) const;
     std::string pod_address(int ordinal) const;
