@@ -19,15 +19,17 @@ std::map<std::string, std::string> config_files_in_vcluster(const Json& stateful
     return files;
 }
 
-// Helm does not record where a chart came from, so it is named only as CHART.
+// Helm does not record where a chart came from, so a release's chart is named only as CHART.
 ValuesCommand command_for_values(const Names& names, bool is_in_vcluster) {
     const std::string space = names.space.empty() ? "" : " --namespace " + names.space;
     if (!is_in_vcluster)
         return {"helm upgrade " + names.statefulset + " CHART" + space + " --reuse-values", ""};
-    return {"helm template CHART --values vcluster.yaml --values settings.yaml >quorate.yaml",
-            "; then run vcluster create " + names.statefulset + space +
-                " --upgrade --values vcluster.yaml --values quorate.yaml "
-                "(docs/kubernetes/vcluster.md#settings)"};
+    return {
+        "helm template quorate-vcluster-*.tgz --values vcluster.yaml --values settings.yaml "
+        ">quorate.yaml",
+        "; then run vcluster create " + names.statefulset + space +
+            " --upgrade --values vcluster.yaml --values quorate.yaml "
+            "(docs/kubernetes/vcluster.md#settings)"};
 }
 
 }  // namespace quorate::kube

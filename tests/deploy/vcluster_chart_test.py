@@ -97,6 +97,22 @@ class Values(unittest.TestCase):
         context = statefulset(owners)["initContainers"][0]["securityContext"]
         self.assertEqual((context["runAsUser"], context["runAsNonRoot"]), (1000, True))
 
+    def test_the_agent_names_no_user_if_vclusters_container_names_none(self):
+        owners = of_statefulset({"security": {"containerSecurityContext": {"runAsUser": None, "runAsGroup": None}}})
+        context = statefulset(owners)["initContainers"][0]["securityContext"]
+        self.assertFalse({"runAsUser", "runAsGroup"} & set(context))
+
+    def test_the_agent_gets_the_variables_and_the_registry_of_vcluster(self):
+        owners = of_statefulset({"env": [{"name": "HTTPS_PROXY", "value": "http://proxy:3128"}]})
+        container = statefulset(owners, "controlPlane.advanced.defaultImageRegistry=mirror.example/x")["initContainers"][0]
+        self.assertEqual(variables(container)["HTTPS_PROXY"], "http://proxy:3128")
+        self.assertRegex(container["image"], "^mirror.example/x/quorate:")
+
+    def test_rules_that_replace_those_of_vcluster_get_the_lease(self):
+        rule = {"apiGroups": [""], "resources": ["secrets"], "verbs": ["get"]}
+        rules = yaml.safe_load(printed({"rbac": {"role": {"overwriteRules": [rule]}}}))["rbac"]["role"]["overwriteRules"]
+        self.assertEqual([one["resources"] for one in rules], [["secrets"], ["leases"], ["pods/status"]])
+
     def test_a_deployed_etcd_is_copied_with_the_certificates_of_vcluster(self):
         made = statefulset(DEPLOYED, MIGRATE)
         self.assertEqual(variables(made["initContainers"][0])["QUORATE_DEPLOYED_ETCD"],
@@ -122,6 +138,7 @@ class Values(unittest.TestCase):
                 ({}, ["controlPlane.statefulSet.scheduling.podManagementPolicy=OrderedReady"], "set Parallel"),
                 ({}, ["quorate.terminationGracePeriodSeconds=60"], "fixes it at 15 s"),
                 ({}, ["quorate.backup.continuous=true"], "quorate.backup.store"),
+                ({}, ["quorate.backup.continuous=true", "quorate.backup.store=file:///b"], "store: a file:// store needs"),
                 ({}, ["quorate.bakup.continuous=true"], "quorate.bakup"),
                 ({}, ["quorate.settings.probe_priod=1s"], "probe_priod")):
             with self.subTest(part):

@@ -101,6 +101,25 @@ TEST_F(InVCluster, NoEmptyClusterBeginsForOneThatRanOnAnotherStore) {
     cluster().await_steady(1);
 }
 
+TEST_F(InVCluster, StatusNamesTheRecordThatADeletedVirtualClusterHasLeft) {
+    install({.replicas = 1, .is_in_vcluster = true}).await_steady(1);
+    cluster().end();
+    cluster().must_kubectl({"delete", "pvc", "data-q-0"});
+    cluster().install();
+    await_in_status("may be left from an earlier installation");
+}
+
+TEST_F(InVCluster, TheOldCaStaysUntilTheApiServerHasRestarted) {
+    install({.replicas = 1, .is_in_vcluster = true}).await_steady(1);
+    ASSERT_EQ(run(cluster().plugin({"certificates", "rotate", "--ca"})).status, 0);
+    const Words finish = cluster().plugin({"certificates", "rotate", "--ca", "--finish"});
+    EXPECT_THAT(run(finish).err, testing::HasSubstr("kubectl rollout restart statefulset/q"));
+    cluster().must_kubectl({"rollout", "restart", "statefulset/q"});
+    cluster().must_kubectl({"rollout", "status", "statefulset/q", "--timeout=10m"});
+    cluster().await_steady(1);
+    EXPECT_EQ(run(finish).status, 0);
+}
+
 TEST_F(InVCluster, ThePodOfARestoreWritesToTheFirstVolume) {
     install({.is_in_vcluster = true}).await_steady(3);
     cluster().etcdctl(1, {"put", "/shop/a", "before"});

@@ -300,7 +300,8 @@ Result<bool> PodMigration::is_needed(bool is_interrupted) {
             // vCluster may have run on that file since, so either store may be the newer one.
             if (vcluster_volume() && !files.empty())
                 return refused(
-                    "exists beside data in etcd, and either may be the newer one; see "
+                    "exists beside data in etcd, and either may be the newer one; go back with "
+                    "helm rollback, and see "
                     "docs/kubernetes/vcluster.md#go-back",
                     files.front());
             for (const fs::path& file : files)

@@ -64,7 +64,9 @@ release: {{ include "quorate.name" . }}
 {{- range .Values.controlPlane.statefulSet.persistence.addVolumeMounts }}
 {{- if hasPrefix (printf "%s/" (trimSuffix "/" .mountPath)) $directory }}{{ $mounted = true }}{{ end }}
 {{- end }}
-{{- if not $mounted }}
+{{- if and (not $mounted) .InVCluster }}
+{{- fail "quorate.backup.store: a file:// store needs a volume that all replicas share; mount one with controlPlane.statefulSet.persistence.addVolumes and addVolumeMounts" }}
+{{- else if not $mounted }}
 {{- fail "quorate.backup.volumeClaim: a file:// store needs a volume; name a PersistentVolumeClaim to mount at /backup, or mount a volume that all replicas share with controlPlane.statefulSet.persistence.addVolumes and addVolumeMounts" }}
 {{- end }}
 {{- end }}

@@ -56,10 +56,14 @@
 {{- $embedded := merge (dict "enabled" true) (omit ($etcd.embedded | default dict) "enabled") -}}
 {{- $persistence := pick ($set.persistence | default dict) "volumeClaim" "volumeClaimTemplates" -}}
 {{- $replicas := hasKey ($set.highAvailability | default dict) "replicas" | ternary ($set.highAvailability).replicas 3 -}}
-{{- mergeOverwrite (.Files.Get "defaults.yaml" | fromYaml) (dict
+{{- $defaults := .Files.Get "defaults.yaml" | fromYaml -}}
+{{- with (($given.controlPlane).advanced).defaultImageRegistry -}}
+{{- $_ := set $defaults.quorate.image "registry" (trimSuffix "/" .) -}}
+{{- end -}}
+{{- mergeOverwrite $defaults (dict
       "quorate" ($given.quorate | default dict)
       "controlPlane" (dict
         "backingStore" (dict "etcd" (dict "embedded" $embedded "deploy" (omit ($etcd.deploy | default dict) "enabled")))
-        "statefulSet" (merge (dict "persistence" $persistence "highAvailability" (dict "replicas" $replicas)) (pick $set "resources"))))
+        "statefulSet" (merge (dict "persistence" $persistence "highAvailability" (dict "replicas" $replicas)) (pick $set "resources" "env"))))
     | toJson -}}
 {{- end -}}

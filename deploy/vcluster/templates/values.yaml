@@ -69,9 +69,13 @@
 {{- $mounts = append $mounts . -}}
 {{- end -}}
 {{- end -}}
-{{- /* The user of vCluster's container, which reads the client certificate and owns the SQLite file. */ -}}
+{{- /* The user of vCluster's container, which reads the client certificate and owns the SQLite file. vCluster's
+       default is root, and null leaves the choice to the pod or the platform. */ -}}
 {{- $user := pick (($owners.security).containerSecurityContext | default dict) "runAsUser" "runAsGroup" "runAsNonRoot" "seccompProfile" -}}
-{{- if not (include "quorate.userIsAssigned" $agent) }}{{ $user = merge $user (dict "runAsUser" 0 "runAsGroup" 0) }}{{ end -}}
+{{- range list "runAsUser" "runAsGroup" -}}
+{{- if not (or (hasKey $user .) (include "quorate.userIsAssigned" $agent)) }}{{ $_ := set $user . 0 }}{{ end -}}
+{{- end -}}
+{{- range $key, $value := $user }}{{ if kindIs "invalid" $value }}{{ $_ := unset $user $key }}{{ end }}{{ end -}}
 {{- $_ := merge $container.securityContext $user -}}
 {{- $_ = set $container "env" $env -}}
 {{- $_ = set $container "volumeMounts" $mounts -}}
@@ -94,7 +98,8 @@
 {{- end -}}
 
 {{- /* vCluster's Role has the Lease only with several replicas, and the pods' status only with shared nodes. */ -}}
-{{- $rules := concat (((.Values.rbac).role).extraRules | default list) (list
+{{- $rulesKey := ((.Values.rbac).role).overwriteRules | empty | ternary "extraRules" "overwriteRules" -}}
+{{- $rules := concat (get ((.Values.rbac).role | default dict) $rulesKey | default list) (list
       (dict "apiGroups" (list "coordination.k8s.io") "resources" (list "leases") "verbs" (list "create" "get" "update"))
       (dict "apiGroups" (list "") "resources" (list "pods/status") "verbs" (list "patch"))) -}}
 {{- $pki := "/data/quorate/pki/etcd" -}}
@@ -105,7 +110,7 @@
 #
 # `helm template` of the chart quorate-vcluster has written it. See docs/kubernetes/vcluster.md.
 {{ dict
-    "rbac" (dict "role" (dict "extraRules" (uniq $rules)))
+    "rbac" (dict "role" (dict $rulesKey (uniq $rules)))
     "controlPlane" (dict
       "advanced" $advanced
       "backingStore" (dict

@@ -109,6 +109,28 @@ class Inquiry {
         return answers ? std::nullopt : not_mounted(pod);
     }
 
+    // `helm uninstall` and `vcluster delete` leave the record, which waits for its volumes.
+    std::optional<Finding> earlier_installation() {
+        const auto created = [](const Json& object) {
+            return text_field(object, "/metadata/creationTimestamp");
+        };
+        const std::string record = created(fetched("configmap/" + cluster_.name() + "-record"));
+        if (record.empty() || record >= created(cluster_.statefulset())) return std::nullopt;
+        for (const Pod& pod : cluster_.pods())
+            if (record >= created(fetched("persistentvolumeclaim/data-" + pod.name)))
+                return std::nullopt;
+        return Finding{
+            .topic = Topic::work,
+            .what = "the cluster record of " + record +
+                    " is older than the StatefulSet and its volumes, so it may be left from an "
+                    "earlier installation",
+            .doing = "begins no empty cluster in place of that one",
+            .next_step = {std::string("if you want a new, empty cluster, remove both as in "
+                                      "docs/kubernetes/") +
+                          (cluster_.is_in_vcluster() ? "vcluster" : "operate") +
+                          ".md#remove, and install again"}};
+    }
+
     NextStep step_for_refusal(const std::string& message) const {
         const auto describe = [&](const std::string& what) {
             return agent::program_action(by_kubectl({"describe", what}));
@@ -374,6 +396,9 @@ void add_causes(const Cluster& cluster, Picture& picture) {
                 "the pods of these replicas"};
     Inquiry inquiry(cluster,
                     std::ranges::any_of(picture.status.members, &agent::MemberReport::ready));
+    if (picture.status.phase == agent::Phase::parked)
+        if (auto earlier = inquiry.earlier_installation())
+            picture.status.problems.insert(picture.status.problems.begin(), std::move(*earlier));
     for (const auto& [pod, silent_because] : picture.pods) {
         const bool answers = silent_because.empty();
         auto cause = inquiry.cause_of(pod, answers);

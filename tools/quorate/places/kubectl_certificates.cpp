@@ -1,4 +1,5 @@
 // KubectlRemote::ca_store(): each pod has its own certificates, and the CA is in a Secret.
+#include "adapters/json/field.hpp"
 #include "adapters/json/text.hpp"
 #include "adapters/kube/pki.hpp"
 #include "tools/quorate/places/by_kubectl.hpp"
@@ -42,10 +43,36 @@ class CaSecret final : public CaStore {
                "  a certificate signed with ca.key; certificates from the old CA stop working at "
                "the next step\n"
                "the Secrets for quorate.clients are updated within a minute; after that, "
-               "restart the pods that mount them\n";
+               "restart the pods that mount them\n" +
+               (cluster_.is_in_vcluster()
+                    ? "vCluster is a client too; " + restart_of_vcluster() + "\n"
+                    : "");
+    }
+    // vCluster reads ca.crt when it starts. Both times are from the API server's clock.
+    Result<void> check_clients() const override {
+        if (!cluster_.is_in_vcluster()) return {};
+        const auto secret = QUORATE_TRY(cluster_.get({"secret", name_, "--show-managed-fields"}));
+        std::string changed;
+        for (const auto& writer : field(secret, "/metadata/managedFields"))
+            if (!field(writer, "/fieldsV1/f:data").is_null())
+                changed = std::max(changed, text_field(writer, "/time"));
+        for (const kubectl::Pod& pod : cluster_.pods())
+            if (pod.object.is_object() &&
+                text_field(pod.object, "/metadata/creationTimestamp") < changed)
+                return refused(
+                    "is older than the new CA, and vCluster there would be cut off; nothing was "
+                    "changed. First " +
+                        restart_of_vcluster(),
+                    "pod " + pod.name);
+        return {};
     }
 
   private:
+    std::string restart_of_vcluster() const {
+        const std::string what = " statefulset/" + cluster_.name() + cluster_.spoken().flags;
+        return "restart it: kubectl rollout restart" + what + " && kubectl rollout status" + what;
+    }
+
     Remote& remote_;
     const kubectl::Cluster& cluster_;
     const std::string name_;

@@ -99,8 +99,11 @@ Result<void> resume(const ResumeArguments& arguments) {
             cluster.name() +
             " was not paused by this command, and its record cannot be read; pass the previous "
             "replica count with --replicas: a lower count would remove members");
-    QUORATE_TRY(
-        cluster.scale(cluster.statefulset(), *replicas, {{replicas_before_pause, nullptr}}));
+    Json removed{{replicas_before_pause, nullptr}};
+    // While these stay, `vcluster pause` does nothing [v0.36.1 pkg/lifecycle scaleUpStatefulSet].
+    for (const char* mark : {"loft.sh/paused", "loft.sh/paused-replicas", "loft.sh/paused-date"})
+        if (cluster.is_in_vcluster()) removed[mark] = nullptr;
+    QUORATE_TRY(cluster.scale(cluster.statefulset(), *replicas, removed));
     std::cout << cluster.name() << " is resuming with " << *replicas << " replicas" << std::endl;
     return {};
 }

@@ -39,6 +39,8 @@ class CaStore {
     virtual Result<agent::MemberReports> ask_agents() const = 0;
     // Lines for people: what clients must take between the two steps of a rotation.
     virtual std::string for_clients() const = 0;
+    // Between those steps. Refused: a client is known to trust only the old CA.
+    virtual Result<void> check_clients() const { return {}; }
 };
 
 // Of the rolling restart for this step of a CA rotation.

@@ -51,6 +51,7 @@ Result<OperationId> prepare_finish(const Remote& target, CaStore& store, pki::Ca
             return refused("the first step is unfinished, so nothing was changed; run " + begin,
                            "");
         case pki::Stage::next_signs:
+            QUORATE_TRY(store.check_clients());
             QUORATE_TRY(renew_certificates(target));
             break;
         case pki::Stage::settled:

@@ -295,12 +295,12 @@ Result<void> prepare_helm_upgrade(const HelmUpgradeArguments& arguments) {
     }
     const auto [line, afterwards] = kube::command_for_values(
         {target->name(), namespace_given(*target)}, target->is_in_vcluster());
-    std::cout
-        << "the cluster is ready for step 1; run: " << line
-        << " --set-string quorate.etcd=" << minor_text(path.steps.front()) << afterwards
-        << "\nCHART is the chart that you installed; keep quorate.etcd in your values file, too"
-        << (path.steps.size() > 1 ? "\nwhen all pods are ready, repeat this command" : "")
-        << std::endl;
+    std::cout << "the cluster is ready for step 1; run: " << line
+              << " --set-string quorate.etcd=" << minor_text(path.steps.front()) << afterwards
+              << (target->is_in_vcluster() ? "\n" : "\nCHART is the chart that you installed; ")
+              << "keep quorate.etcd in your values file, too"
+              << (path.steps.size() > 1 ? "\nwhen all pods are ready, repeat this command" : "")
+              << std::endl;
     return {};
 }
 
