@@ -101,7 +101,13 @@ std::optional<VoterVolumes> voter_volumes(const State& state) {
     }
     std::size_t voters = volumes.intact.size() + volumes.silent.size() + volumes.lost.size();
     // The record knows neither which members are learners nor what a person added or removed.
-    if (const MemberList* list = newest_list(facts)) {
+    // Without a quorum, an etcd that has restarted may list no members; its database has them.
+    MemberList stored;
+    if (facts.disk && facts.disk->cluster_id == facts.record->cluster_id)
+        stored.members = facts.disk->members;
+    const MemberList* list = newest_list(facts);
+    if (list == nullptr && !stored.members.empty()) list = &stored;
+    if (list != nullptr) {
         voters = voters_of(*list).size();
         const auto has_no_vote = [&](Ordinal replica) {
             return std::none_of(list->members.begin(), list->members.end(), [&](const auto& one) {

@@ -113,6 +113,21 @@ TEST_F(Problems, ALostQuorumNamesTheRecoveryBeforeTheClusterParks) {
     EXPECT_THAT(printed(), HasSubstr("quorate recover plan"));
 }
 
+TEST_F(Problems, TheDataOfALearnerIsNoPartOfAQuorumThoughNoMemberListsItAsOne) {
+    for (State& state : agents) {
+        Facts& facts = state.facts;
+        facts.disk.emplace().cluster_id = facts.record->cluster_id;
+        facts.disk->shape = DiskShape::whole;
+        facts.disk->members = facts.own_list.value().members;
+        facts.disk->members.at(2).learner = true;
+        without_quorum(state, {0, 2});
+        facts.record->replicas[Ordinal{1}].claim = VolumeClaim::wants_admission;
+        facts.list = facts.own_list = std::nullopt;
+    }
+    EXPECT_THAT(printed(), Not(HasSubstr("enough data for a quorum")));
+    EXPECT_THAT(printed(), HasSubstr("quorate recover plan"));
+}
+
 TEST_F(Problems, MembersThatServeOverruleAnAgentThatReachesNone) {
     without_quorum(agents[2], {2});
     agents[2].facts.probes[Ordinal{2}].status.answers = true;
