@@ -156,6 +156,10 @@ TEST_F(Backup, BringsItsCaAndNamedSecretsBackButReplacesNoSecretThatExists) {
     });
     cluster().await_steady(1);
     EXPECT_EQ(etcdctl({"get", "greeting"}), "greeting\nhello\n");
+
+    // A pod with an empty volume looks for the identity before it has the CA.
+    cluster().scale(2);
+    cluster().await_steady(2);
 }
 
 TEST_F(Backup, OnAClaimOfItsOwnIsSeenAndReadByThePlugin) {

@@ -81,11 +81,11 @@ Result<void> check_is_chosen_in_values(const agent::RestoreSource& source) {
 }
 
 // Waits for the API server: without the record nothing can be decided.
-std::optional<ClusterRecord> await_record(RecordStore& store, const Warn& warn) {
+bool await_answer(const Warn& warn, const std::function<Result<bool>()>& ask) {
     for (std::string last_printed;;) {
-        auto record = store.record();
-        if (record) return *record;
-        const std::string line = text_of(record.error());
+        const auto answer = ask();
+        if (answer) return *answer;
+        const std::string line = text_of(answer.error());
         if (line != last_printed) warn(line + "; retrying");
         last_printed = line;
         std::this_thread::sleep_for(look_again);  // no event says that the API server is back
@@ -99,16 +99,28 @@ bool volume_is_empty(const agent::AgentConfig& agent) {
 }
 
 bool cluster_is_founded(RecordStore& store, const Warn& warn) {
-    const auto record = await_record(store, warn);
-    return record && is_founded(*record);
+    return await_answer(warn, [&]() -> Result<bool> {
+        const auto record = QUORATE_TRY(store.record());
+        return record && is_founded(*record);
+    });
+}
+
+// For a pod that may have no CA yet, and then cannot check the signature of the record.
+bool cluster_may_be_founded(RecordStore& store, const kube::Client& client,
+                            const kube::Names& names, const Warn& warn) {
+    return await_answer(warn, [&]() -> Result<bool> {
+        if (const auto record = store.record()) return *record && is_founded(**record);
+        const kube::Resource record = kube::record_of(names);
+        const auto found = QUORATE_TRY(client.get(record, kube::Read::quorum, seconds(10)));
+        if (found.ok() || found.status == 404) return found.ok();
+        return tl::unexpected(kube::failure_of(found, record));
+    });
 }
 
 // A namespace that was deleted is installed again with the same values.
-Result<void> check_empty_beginning(const agent::AgentConfig& agent, RecordStore& store,
-                                   const Warn& warn) {
+Result<void> check_empty_beginning(const std::function<bool()>& is_new) {
     const std::string backups = variable("QUORATE_BACKUP_STORE");
-    if (backups.empty() || variable("QUORATE_BEGIN_EMPTY") == "true") return {};
-    if (!volume_is_empty(agent) || cluster_is_founded(store, warn)) return {};
+    if (backups.empty() || variable("QUORATE_BEGIN_EMPTY") == "true" || !is_new()) return {};
     const kube::ValuesCommand upgrade = values_command();
     return agent::check_new_cluster_beside(
         backups,
@@ -127,13 +139,13 @@ Result<void> restore_identity(const agent::AgentConfig& agent, RecordStore& stor
     const auto settings =
         agent::read_backup_settings(agent.backup->settings).value_or(std::nullopt);
     if (!settings || !settings->with_identity || !volume_is_empty(agent) ||
-        cluster_is_founded(store, warn))
+        cluster_may_be_founded(store, client, names, warn))
         return {};
     // The signing key is fetched with the store's credentials.
     QUORATE_TRY(make_directory(agent.backup->signing_key.parent_path()));
     return with_begin_variables(*agent.backup, warn, [&]() -> Result<void> {
         const agent::RestoreSource source = QUORATE_TRY(source_in_variables());
-        if (source.place.empty()) return check_empty_beginning(agent, store, warn);
+        if (source.place.empty()) return check_empty_beginning([] { return true; });
         const auto former = fetch_identity(source);
         if (!former && former.error().cause == FailureCause::needs_key)
             return refused(
@@ -168,7 +180,8 @@ Result<void> choose_beginning(agent::AgentConfig& agent, RecordStore& store, con
     if (!agent.restore.begins_with.empty()) return {};  // a migration provides the data
     return with_begin_variables(*agent.backup, warn, [&]() -> Result<void> {
         if (variable("QUORATE_BEGIN_FROM").empty())
-            return check_empty_beginning(agent, store, warn);
+            return check_empty_beginning(
+                [&] { return volume_is_empty(agent) && !cluster_is_founded(store, warn); });
         agent.restore.begins_with = "restore of the backup in quorate.beginFrom";
         agent.restore.arguments = {"--config", agent.backup->settings.parent_path()};
         return {};
