@@ -331,6 +331,11 @@ TEST_F(Release, StatusNamesEachObstacleBetweenAClaimAndARunningPod) {
         "lastState: {terminated: {reason: OOMKilled, finishedAt: '2020-01-01T00:00:00Z'}}";
     EXPECT_THAT(with_container(crashes + "lastState: {terminated: {exitCode: 2}}"),
                 AllOf(HasSubstr("exiting with code 2"), HasSubstr("--previous")));
+    const std::string again =
+        "restartCount: 2, state: {running: {}}, lastState: {terminated: "
+        "{exitCode: 2, message: 'quorate: no right'}}, started: ";
+    EXPECT_THAT(with_container(again + "false"), HasSubstr("exiting with code 2: no right"));
+    EXPECT_THAT(with_container(again + "true"), Not(HasSubstr("exiting")));
     EXPECT_THAT(with_container("state: {running: {}}, " + killed), Not(HasSubstr("memory")));
     EXPECT_THAT(
         with_container(crashes + killed),

@@ -317,8 +317,11 @@ class Inquiry {
         const bool is_down = field(state, "/state/terminated").is_object();
         const Json& last = field(state, is_down ? "/state/terminated" : "/lastState/terminated");
         const std::string error = last_error_in(text_field(last, "/message"));
+        // Between two exits the container runs for a moment, without passing its startup probe.
+        const bool tries_again =
+            field(state, "/started") == false && number_field(state, "/restartCount") > 1;
         if (text_field(state, "/state/waiting/reason") != "CrashLoopBackOff" &&
-            (!is_down || error.empty()))
+            (!(is_down || tries_again) || error.empty()))
             return std::nullopt;
         const std::string name = text_field(state, "/name");
         return pod_finding("the container " + name + " keeps exiting with code " +
