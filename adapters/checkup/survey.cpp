@@ -150,7 +150,8 @@ Result<RunningEtcd> survey(const backup::ServingMember& first,
     if (tls)
         for (const auto& file : {tls->ca, tls->cert})
             if (const auto validity = pki::validity_of(file))
-                found.certificates.push_back({file, validity->end - clock::wall()});
+                found.certificates.push_back(
+                    {file, validity->end - clock::wall(), validity->begin - clock::wall()});
     std::map<MemberId, std::unique_ptr<etcd::Client>> clients;
     for (const ListedMember& listed : list->members) {
         Member& member = found.members.emplace_back(Member{listed});

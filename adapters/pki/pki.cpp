@@ -300,7 +300,8 @@ Result<std::vector<Listed>> list(const fs::path& dir) {
 
 Result<Validity> validity_of(const fs::path& file) {
     const auto found = QUORATE_TRY(certificates_of(file));
-    return Validity{end_of(found.front().get()), due_of(found.front().get())};
+    X509* const first = found.front().get();
+    return Validity{end_of(first), due_of(first), begin_of(first)};
 }
 
 }  // namespace quorate::pki

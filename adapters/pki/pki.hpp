@@ -62,6 +62,7 @@ Result<std::vector<Listed>> list(const std::filesystem::path& dir);
 struct Validity {
     Instant end;
     Instant due;
+    Instant begin;
 };
 // Refused: there is no certificate in this file.
 Result<Validity> validity_of(const std::filesystem::path& file);

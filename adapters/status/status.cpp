@@ -162,7 +162,8 @@ AgentReport agent_report(const State& state, const StatusExtras& extras) {
     if (extras.etcd_pid != 0) report.etcd_pid = extras.etcd_pid;
     if (!extras.certificate.advice.empty()) report.certificate = extras.certificate;
     // A requested stop is no failure.
-    if (!facts.etcd_running && facts.last_exit && state.process.failures > 0)
+    if (!facts.etcd_running && facts.last_exit && state.process.failures > 0 &&
+        facts.last_exit->exit_class != ExitClass::stopped)
         report.etcd_exit = explain(Observation{EtcdExited{*facts.last_exit}});
     return report;
 }

@@ -213,7 +213,11 @@ void Health::etcd_exited(const State& state, ChildExit& exit) {
     oom_kills_ = memory_.oom_kills();
     const bool kernel_killed = oom_kills_ > std::exchange(oom_kills_before_, oom_kills_);
     const bool killed = exit.exit_class == ExitClass::killed;
-    if (state.process.phase == ProcessPhase::draining) return;
+    if (state.process.phase == ProcessPhase::draining) {
+        // This etcd ran until it was stopped, so the cause of an earlier failed start is gone.
+        if (!last_oom_ && !crashes_.is_looping(clock::since_boot())) last_exit_.reset();
+        return;
+    }
     last_oom_.reset();
     if (exit.exit_class == ExitClass::stopped || follows_a_removal(exit)) return last_exit_.reset();
     const bool fails_again = last_exit_ && state.process.failures > 0;

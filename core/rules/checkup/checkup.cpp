@@ -216,8 +216,14 @@ void judge_voters(std::size_t voters, Checkup& result) {
 
 std::vector<Finding> judge(const std::vector<Certificate>& certificates) {
     std::vector<Finding> findings;
-    for (const auto& [name, left] : certificates)
-        if (left < certificate_notice)
+    for (const auto& [name, left, until_valid] : certificates)
+        if (until_valid > Span{})
+            findings.push_back(
+                {"certificate",
+                 name + " is not valid for another " +
+                     to_string(until_valid.us / minutes(1).us + 1) + " minutes",
+                 "correct the clock of this machine, or of the one that issued it, and renew it"});
+        else if (left < certificate_notice)
             findings.push_back(
                 {"certificate",
                  name + (left < Span{} ? " has ended"

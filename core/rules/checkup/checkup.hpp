@@ -37,7 +37,8 @@ struct Member {
 
 struct Certificate {
     std::string name;
-    Span left;  // negative: it has ended
+    Span left;              // negative: it has ended
+    Span until_valid = {};  // positive: it is not valid yet
 };
 
 struct RunningEtcd {

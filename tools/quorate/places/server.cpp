@@ -202,7 +202,8 @@ void add_problems_of_owners_files(const machine::Layout& layout, Ordinal self,
     std::vector<checkup::Certificate> certificates;
     for (const std::filesystem::path& file : adopted->certificate_files())
         if (const auto validity = pki::validity_of(file))
-            certificates.push_back({file, validity->end - clock::wall()});
+            certificates.push_back(
+                {file, validity->end - clock::wall(), validity->begin - clock::wall()});
     for (const checkup::Finding& one : checkup::judge(certificates))
         status.problems.insert(status.problems.begin(),
                                {Topic::replica,
@@ -210,7 +211,7 @@ void add_problems_of_owners_files(const machine::Layout& layout, Ordinal self,
                                 {},
                                 one.evidence,
                                 "never writes the certificates of an adopted etcd",
-                                {"renew it as before"}});
+                                {one.next_step + " as before"}});
 }
 
 }  // namespace

@@ -55,6 +55,11 @@ TEST(Checkup, FindsAMemberWithoutAQuorum) {
 TEST(Checkup, FindsAnAlarm) {
     EXPECT_EQ("alarm", found_after([](Member& one) { one.status.alarm_corrupt = true; }));
 }
+TEST(Checkup, FindsACertificateThatIsNotValidYet) {
+    EXPECT_TRUE(judge(std::vector<Certificate>{{"peer.crt", hours(9000), Span{-1}}}).empty());
+    const auto found = judge(std::vector<Certificate>{{"peer.crt", hours(9000), seconds(90)}});
+    EXPECT_EQ("peer.crt is not valid for another 2 minutes", found.at(0).evidence);
+}
 TEST(Checkup, FindsAReleaseThatLosesData) {
     EXPECT_EQ("release", found_after([](Member& one) { one.status.version = {3, 5, 2}; }));
 }
