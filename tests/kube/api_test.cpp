@@ -122,7 +122,7 @@ TEST_F(Api, AnAgentKilledWhileTheServerIsDownComesBack) {
     form();
     const Words ids = cluster().member_ids(3);
     const std::string pid =
-        lab({"container-pid", cluster().space() + "/q-1", cluster().node_of(1)});
+        lab({"container-pid", cluster().space() + "/q-1", cluster().node_of(1), "quorate"});
     lab({"api-stop"});
     ASSERT_EQ(::kill(std::stoi(pid), SIGKILL), 0);
     expect_writes_go_on();
@@ -259,7 +259,7 @@ TEST_F(Api, TheHostsEtcdIsPutBack) {
     // The record changes, including the claims of the volumes.
     const std::string uid = cluster().pod_uid(1);
     const std::string pid =
-        lab({"container-pid", cluster().space() + "/q-1", cluster().node_of(1)});
+        lab({"container-pid", cluster().space() + "/q-1", cluster().node_of(1), "quorate"});
     ASSERT_EQ(::kill(std::stoi(pid), SIGKILL), 0);
     cluster().await("a restart", [&] { return cluster().restarts(1) > 0; });
     cluster().await_steady(3);

@@ -87,7 +87,8 @@ TEST_F(Backup, BringsKeysUsersAndRolesBackAfterEverythingButTheStoreWasDeleted) 
     cluster().upgrade({await_printed("--set (quorate.beginFrom.store=[^; ]+)")});
     if (cluster().is_in_vcluster()) cluster().must_kubectl({"delete", "pods", "--all"});
     cluster().await_steady(3);
-    EXPECT_EQ(etcdctl({"get", "", "--prefix"}), "greeting\nhello\nlater\nalso\n");
+    // In pods like those of vCluster, the keys of an API server come before "a".
+    EXPECT_EQ(etcdctl({"get", "a", "--from-key"}), "greeting\nhello\nlater\nalso\n");
     EXPECT_EQ(etcdctl({"user", "list"}), "quorate client\nroot\n");
     EXPECT_NE(etcdctl({"role", "list"}).find("reader"), std::string::npos);
     EXPECT_NE(etcdctl({"auth", "status"}).find("Status: true"), std::string::npos);

@@ -113,7 +113,9 @@ TEST_F(Kubectl, StatusExplainAndMembersDescribeALiveCluster) {
 
     // The plugin uses the verbs of a pod, which also show the whole cluster.
     cluster().await("a pod's own status to say healthy", [&] {
-        return has(cluster().kubectl({"exec", "q-1", "--", "quorate", "status"}).out,
+        return has(cluster()
+                       .kubectl({"exec", "q-1", "--container=quorate", "--", "quorate", "status"})
+                       .out,
                    "healthy: 3 of 3 serve");
     });
 
@@ -122,9 +124,11 @@ TEST_F(Kubectl, StatusExplainAndMembersDescribeALiveCluster) {
     await_output({"status"}, "its PersistentVolumeClaim is being deleted", table);
     EXPECT_TRUE(has(table, "steady: 3 of 3 serve, one may fail; a restart may fail")) << table;
     EXPECT_TRUE(has(table, ": kubectl delete pod q-2 --namespace " + cluster().space())) << table;
-    EXPECT_TRUE(has(cluster().must_kubectl({"exec", "q-1", "--", "quorate", "explain", "-v"}),
+    EXPECT_TRUE(has(cluster().must_kubectl(
+                        {"exec", "q-1", "--container=quorate", "--", "quorate", "explain", "-v"}),
                     "pod q-1 event"));
 
+    if (cluster().is_in_vcluster()) return;  // its pods need neither of the next two objects
     // A pod that runs keeps the files of a ConfigMap that is deleted.
     cluster().must_kubectl({"delete", "configmap", "q-config"});
     await_output({"status"}, "the ConfigMap q-config is missing, and a new pod needs it", table);
@@ -329,7 +333,7 @@ TEST_F(Kubectl, AClientPodWritesWithTheSecretThatTheAgentsCreate) {
     form({.replicas = 1, .set = {"quorate.clients={vcluster}"}});
     const Json container = {
         {"name", "client"},
-        {"image", cluster().pod(0)["spec"]["containers"][0]["image"]},
+        {"image", cluster().image_of(0)},
         {"command",
          {"etcdctl", "--endpoints=q:2379", "--cacert=/tls/ca.crt", "--cert=/tls/tls.crt",
           "--key=/tls/tls.key", "put", "from", "a client"}},
@@ -411,6 +415,11 @@ TEST_F(Kubectl, TheAuthorityIsReplacedPodByPodWhileAClientWrites) {
     expect_writes_go_on();  // the writer's certificate is of the former authority
 
     write_with_a_new_certificate(3);
+    if (cluster().is_in_vcluster()) {
+        cluster().must_kubectl({"rollout", "restart", "statefulset/q"});
+        cluster().must_kubectl({"rollout", "status", "statefulset/q", "--timeout=10m"});
+        cluster().await_steady(3);
+    }
     must_quorate({"certificates", "rotate", "q", "--ca", "--finish"});
     EXPECT_TRUE(has(must_quorate({"certificates", "rotate", "q"}), "nothing restarts"));
     EXPECT_EQ(cluster().member_ids(3), ids) << "no member was replaced";
@@ -444,10 +453,7 @@ TEST_F(Kubectl, AClusterGoesBackToASnapshotAlsoWithoutItsClaims) {
     for (const int replica : {0, 1, 2})
         cluster().must_kubectl({"delete", "pvc", "data-q-" + std::to_string(replica)});
     cluster().scale(3);
-    cluster().await("replica 0 to run", [&] {
-        const Json pod = cluster().pod(0);
-        return pod.is_object() && pod.value("/status/phase"_json_pointer, "") == "Running";
-    });
+    cluster().await("the agent of replica 0", [&] { return !cluster().status(0).is_null(); });
     const std::string again = must_quorate({"restore", "plan", store, "q"});
     EXPECT_TRUE(has(again, "no member is serving")) << again;
     must_quorate({"restore", "apply", store, "--approve", word_after(again, "--approve"), "q"});

@@ -113,7 +113,7 @@ TEST_F(Restarts, AKilledContainerIsTheSameMember) {
         const int before = cluster().restarts(ordinal);
         const std::string pid =
             lab({"container-pid", cluster().space() + "/q-" + std::to_string(ordinal),
-                 cluster().node_of(ordinal)});
+                 cluster().node_of(ordinal), "quorate"});
         ASSERT_EQ(::kill(std::stoi(pid), SIGKILL), 0) << pid;
         cluster().await("a restart", [&] { return cluster().restarts(ordinal) > before; });
         cluster().await_steady(3);
@@ -148,7 +148,8 @@ TEST_F(Restarts, AForcedDeletionWithTheProcessStillAliveMakesNoTwin) {
     const Words ids = cluster().member_ids(3);
     const std::string node = cluster().node_of(1);
     const std::string uid = cluster().pod_uid(1);
-    const std::string old_process = lab({"container-pid", cluster().space() + "/q-1", node});
+    const std::string old_process =
+        lab({"container-pid", cluster().space() + "/q-1", node, "quorate"});
     kube_e2e::kubectl({"cordon", node});
     lab({"node-cut", node});
     cluster().delete_pod(1, {"--force", "--grace-period=0"});

@@ -14,9 +14,7 @@ struct Rollouts : Lifecycle {
     static std::string tagged(const std::string& tag) { return "quorate.image.tag=" + tag; }
 
     bool runs(int ordinal, const std::string& tag) {
-        const Json pod = cluster().pod(ordinal);
-        return !pod.is_null() &&
-               pod["spec"]["containers"][0]["image"] == "localhost/quorate:" + tag;
+        return cluster().image_of(ordinal) == "localhost/quorate:" + tag;
     }
     void await_all(const std::string& tag) {
         for (const int i : {0, 1, 2})

@@ -63,8 +63,8 @@ TEST_F(Security, NoSecretIsInLogsStatusRecordEventsOrJournal) {
     ASSERT_GT(secrets.size(), 9U) << "the keys of three replicas";
     // The kubelet's copy of the token with which the pod authenticates to the API server.
     for (const int i : {0, 1, 2}) {
-        const std::string pid = lab(
-            {"container-pid", cluster().space() + "/q-" + std::to_string(i), cluster().node_of(i)});
+        const std::string pid = lab({"container-pid", cluster().space() + "/q-" + std::to_string(i),
+                                     cluster().node_of(i), "quorate"});
         const std::string token =
             text_of("/proc/" + std::to_string(std::stoi(pid)) +
                     "/root/var/run/secrets/kubernetes.io/serviceaccount/token");

@@ -195,6 +195,11 @@ std::string Cluster::pod_address(int ordinal) const {
 
 std::string Cluster::node_of(int ordinal) const { return text_at(pod(ordinal), "/spec/nodeName"); }
 
+std::string Cluster::image_of(int ordinal) const {
+    return text_at(pod(ordinal), options_.is_in_vcluster ? "/spec/initContainers/0/image"
+                                                         : "/spec/containers/0/image");
+}
+
 int Cluster::restarts(int ordinal) const {
     int restarts = 0;
     const Json status_of_pod = pod(ordinal).value("status", Json::object());

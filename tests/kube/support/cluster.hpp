@@ -46,6 +46,7 @@ class Cluster {
     Json pod(int ordinal) const;  // null: there is none
     std::string pod_uid(int ordinal) const;
     std::string pod_address(int ordinal) const;
+    std::string image_of(int ordinal) const;  // of the agent's container
     std::string node_of(int ordinal) const;
     int restarts(int ordinal) const;  // of all its containers
     bool pod_is_ready(int ordinal) const;
