@@ -118,7 +118,7 @@ TEST_F(Problems, TheDataOfALearnerIsNoPartOfAQuorumThoughNoMemberListsItAsOne) {
         Facts& facts = state.facts;
         facts.disk.emplace().cluster_id = facts.record->cluster_id;
         facts.disk->shape = DiskShape::whole;
-        facts.disk->members = facts.own_list.value().members;
+        facts.disk->members = {test::listed(0), test::listed(1), test::listed(2)};
         facts.disk->members.at(2).learner = true;
         without_quorum(state, {0, 2});
         facts.record->replicas[Ordinal{1}].claim = VolumeClaim::wants_admission;
