@@ -276,7 +276,12 @@ struct Outbox::Execute {
                         }
                         if (self->others_are_desired(assumed))
                             return not_as_assumed(id, other_number);
-                        return answered(id, client.remove(body.member_id, d));
+                        const auto removed = client.remove(body.member_id, d);
+                        // Only the next entry puts the commit of the removal on the disk
+                        // (docs/etcd-facts.md#removing-a-member).
+                        if (!std::holds_alternative<Refused>(removed))
+                            static_cast<void>(client.commit_no_op(std::min(d, seconds(2))));
+                        return answered(id, removed);
                     });
     }
     void operator()(const MoveLeader& body) const {

@@ -22,6 +22,24 @@ TEST_F(RollingRestart, IsLeftOutOnlyIfEveryReplicaRunsTheWantedEtcd) {
     EXPECT_EQ(running_with("--max-wals=77", 1), 0);
 }
 
+// vCluster restarts the pod that stays right after a scale-down, and a planned stop may end in a
+// kill.
+TEST_F(RollingRestart, OfTheLastMemberNeedsNoWriteAfterTheRemovalOfTheOther) {
+    form_of(2);
+    writer().stop();
+    cluster().scale(1);
+    cluster().await("the removal", [&] {
+        const ClusterRecord record = cluster().record();
+        const ReplicaEntry* other = record.replicas.find(Ordinal{1});
+        return other == nullptr || other->member_id == MemberId{};
+    });
+    cluster().kill_etcd(0);
+    cluster().await("a write", [&] {
+        return cluster().client(0)->put("after", "the kill", seconds(5)).index() == 0;
+    });
+    EXPECT_EQ(cluster().record().epoch, Epoch{1}) << "it needed a rebuild";
+}
+
 TEST_F(RollingRestart, KeepsEachSettingForLaterStarts) {
     form_of(1);
     must({"set", "quota=3GiB"});
