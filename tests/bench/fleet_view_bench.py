@@ -105,12 +105,12 @@ def real_samples(plugin):
     with contextlib.ExitStack() as stack:
         sound = Supervised(3)
         single = Supervised(1)
-        failing = Supervised(1, ["quorate.backup.continuous=true", "quorate.backup.store=s3://none/q"])
+        failing = Supervised(1, ["quorate.backup.continuous=true", "quorate.backup.store=s3://none/q",
+                                 "quorate.beginFrom.empty=true"])
         releases = (sound, single, failing)
         for release in releases:
             stack.callback(release.end)
-        for release in releases:
-            release.await_steady()
+        sound.await_steady()
         sound.await_conditions()
         kubectl("--namespace", single.space, "wait", "pod/q-0", "--for=condition=quorate/Problem=False", "--timeout=5m")
         kubectl("--namespace", failing.space, "wait", "pod/q-0", "--for=condition=quorate/Problem", "--timeout=5m")
