@@ -46,7 +46,12 @@ std::string last_error_in(std::string log) {
     return line.starts_with(start) ? line.substr(start.size()) : "";
 }
 
+// The containers `kubernetes` and `syncer` are vCluster's.
+constexpr std::string_view known_containers[] = {"quorate", "control-plane", "kubernetes",
+                                                 "syncer"};
+
 std::string resources_value_of(const std::string& container_name) {
+    if (container_name == "kubernetes") return "controlPlane.distro.k8s.resources";
     return container_name == "control-plane" ? "quorate.controlPlane.resources"
                                              : "controlPlane.statefulSet.resources";
 }
@@ -60,9 +65,10 @@ struct ResourceValue {
 // For the step: the next helm upgrade would undo a change that kubectl made.
 std::string kept_in_values(const std::vector<ResourceValue>& values) {
     std::string text;
-    for (const auto& [name, resource, amount] : values)
-        text +=
-            (text.empty() ? "" : ",") + resources_value_of(name) + "." + resource + "=" + amount;
+    for (const auto& [name, resource, amount] : values) {
+        const std::string value = resources_value_of(name) + "." + resource + "=" + amount;
+        if (!mentions(text, value)) text += (text.empty() ? "" : ",") + value;
+    }
     return " now, and keep it in your Helm values (" + text + ")";
 }
 
@@ -72,6 +78,7 @@ void and_then(Words& command, const Words& next) {
 }
 
 // From "must specify limits.cpu for: control-plane,quorate; requests.cpu for: control-plane".
+// None if it names an unknown container: a partial change would roll out pods that are refused too.
 std::vector<ResourceValue> values_required_by(const std::string& message) {
     std::vector<ResourceValue> values;
     std::istringstream words(message);
@@ -82,8 +89,11 @@ std::vector<ResourceValue> values_required_by(const std::string& message) {
         const bool limit = resource.starts_with("limits.");
         const char* amount =
             resource.ends_with("cpu") ? (limit ? "1" : "100m") : (limit ? "4Gi" : "256Mi");
-        for (const char* name : {"quorate", "control-plane"})
-            if (mentions(containers, name)) values.push_back({name, resource, amount});
+        std::istringstream names(containers.substr(0, containers.find(';')));
+        for (std::string name; std::getline(names, name, ',');) {
+            if (std::ranges::count(known_containers, name) == 0) return {};
+            values.push_back({name, resource, amount});
+        }
     }
     return values;
 }
