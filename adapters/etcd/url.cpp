@@ -63,11 +63,13 @@ Result<Url> parse_url(std::string_view text) {
     return url;
 }
 
+bool is_loopback(const Url& url) {
+    return url.host == "localhost" || url.host == "::1" || url.host.starts_with("127.");
+}
+
 std::string url_for_others(const std::vector<std::string>& urls) {
     for (const std::string& text : urls)
-        if (const auto url = parse_url(text);
-            url && url->host != "localhost" && url->host != "::1" && !url->host.starts_with("127."))
-            return text;
+        if (const auto url = parse_url(text); url && !is_loopback(*url)) return text;
     return urls.empty() ? "" : urls.front();
 }
 

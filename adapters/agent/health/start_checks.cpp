@@ -17,7 +17,6 @@
 #include "adapters/disk/examine.hpp"
 #include "adapters/disk/separate_wal.hpp"
 #include "adapters/etcd/url.hpp"
-#include "adapters/servers/network.hpp"
 #include "adapters/status/prompt.hpp"
 #include "core/rules/etcd_versions.hpp"
 
@@ -255,7 +254,7 @@ CheckOutcome check_listens_for_clients(const AgentConfig& config) {
         const auto url = etcd::parse_url(text);
         if (!wanted || !url) return check_passes();
         if (url->tls == wanted->tls && url->port == wanted->port &&
-            (!servers::is_loopback(url->host) || servers::is_loopback(wanted->host)))
+            (!etcd::is_loopback(*url) || etcd::is_loopback(*wanted)))
             return check_passes();
     }
     return check_fails(
