@@ -8,6 +8,13 @@
 namespace quorate::agent {
 namespace {
 
+// While a member does not serve, it is probed this often: a start, or the last step of a learner,
+// takes only a fraction of a probe period.
+constexpr Span short_period = milliseconds(200);
+// A member that misses so many probes is not just restarting. Each attempt to connect builds a TLS
+// context, which at the short period costs a tenth of a core.
+constexpr int unanswered_when_down = 25;
+
 // A member that is idle is not asked again.
 std::optional<StorageStatus> storage_of(etcd::Client& client, const MemberStatus& status,
                                         const MemberStatus& before, Span deadline) {
@@ -46,6 +53,13 @@ void Prober::stop() {
     often_.cancel();
 }
 
+void Prober::own_runs(bool runs) {
+    own_runs_ = runs;
+    latest_.erase(settings_.self.value);
+    if (const auto own = targets_.find(settings_.self.value); own != targets_.end())
+        own->second.unanswered = 0;
+}
+
 void Prober::forget(Ordinal ordinal) {
     const auto found = targets_.find(ordinal.value);
     if (found == targets_.end()) return;
@@ -68,6 +82,8 @@ void Prober::ask_now(Ordinal ordinal) {
 
 void Prober::expect_change(Ordinal ordinal) {
     constexpr int extra_probes = 60;
+    if (const auto found = targets_.find(ordinal.value); found != targets_.end())
+        found->second.unanswered = -extra_probes;
     ask_often(ordinal, extra_probes);
 }
 
@@ -85,16 +101,20 @@ void Prober::ask_often(Ordinal ordinal, int times) {
 }
 
 void Prober::tick() {
-    bool all_serve = true;
-    for (auto& [ordinal, target] : targets_) {
-        if (!target.posted || !target.posted->serves) all_serve = false;
-        ask(Ordinal{ordinal});
-    }
-    // While a member does not serve, probes more often: a start, or the last step of a learner,
-    // takes only a fraction of a period.
     const Span period = settings_.policy.probe_period;
-    const Span next = all_serve ? period : std::min(period, milliseconds(200));
-    timer_.set(next, [this] { tick(); });
+    const Instant now = clock::since_boot();
+    const bool period_is_over = now >= period_ends_;
+    if (period_is_over) period_ends_ = now + period;
+    const auto is_down = [](const Target& target) {
+        return target.unanswered >= unanswered_when_down;
+    };
+    const bool awaits_a_member = std::ranges::any_of(targets_, [&](const auto& entry) {
+        const Target& target = entry.second;
+        return !is_down(target) && !(target.posted && target.posted->serves);
+    });
+    for (const auto& [ordinal, target] : targets_)
+        if (period_is_over || !awaits_a_member || !is_down(target)) ask(Ordinal{ordinal});
+    timer_.set(awaits_a_member ? std::min(period, short_period) : period, [this] { tick(); });
 }
 
 // On a starved machine members answer late, but they serve. A fixed deadline would count them as
@@ -173,6 +193,7 @@ void Prober::answered(Ordinal ordinal, MemberStatus status, std::optional<Member
         ask(ordinal);
         return;
     }
+    target.unanswered = status.answers ? 0 : std::min(target.unanswered + 1, unanswered_when_down);
     if (status.storage) {
         status.storage->backed_up = backed_up_;
         status.storage->disk_free = disk_free_;

@@ -29,10 +29,7 @@ class Prober {
     void forget(Ordinal ordinal);
     // Whether this replica's own etcd runs. If it does not, no probe is needed. Answers of an
     // earlier etcd do not count for the next one (S15).
-    void own_runs(bool runs) {
-        own_runs_ = runs;
-        latest_.erase(settings_.self.value);
-    }
+    void own_runs(bool runs);
     // A read waits for the syncs of the writes before it, on several members. So on slow disks a
     // probe gets more time.
     void syncs_take(Span sync_time) { slow_deadline_ = sync_time * 15; }
@@ -58,6 +55,7 @@ class Prober {
         std::optional<MemberList> posted_list;
         LogIndex listed_at;  // what the member had applied before its list was last read
         Instant posted_at;
+        int unanswered = 0;  // probes in a row; the extra probes of expect_change() do not count
         bool under_way = false;
         bool again = false;
         bool outdated = false;  // the present probe began too early
@@ -79,6 +77,7 @@ class Prober {
     Members& members_;
     Settings settings_;
     Post post_;
+    Instant period_ends_;  // members that are down are probed again then
     Span slow_deadline_;
     Span slowest_answer_;  // of members that served; it fades
     std::optional<Revision> backed_up_ = Revision{};

@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include <atomic>
+
 #include "tests/support/etcd.hpp"
 
 namespace quorate::agent {
@@ -57,6 +59,33 @@ TEST(Prober, AnExpectedChangeIsSeenBeforeTheNextPeriod) {
     for (int call = 0; call < 2; ++call)
         EXPECT_TRUE(sees_a_write([&] { prober.probe({Ordinal{0}}); }));
     EXPECT_TRUE(sees_a_write([&] { prober.expect_change(prober.latest().at(0).member_id); }));
+    prober.stop();
+    tasks.stop();
+}
+
+TEST(Prober, AMemberThatStaysDownIsProbedOnceAPeriod) {
+    const std::string closed = "http://127.0.0.1:1";
+    Settings settings;
+    settings.addresses = {{"own", closed, closed}, {"down", closed, closed}};
+    settings.policy.probe_period = hours(1);
+    Loop loop;
+    Tasks tasks(loop, 1);
+    Members members(settings, {closed, closed, ""}, {});
+    std::atomic<int> failed_probes = 0;
+    Prober prober(
+        loop, tasks, members, settings, [](const Observation&) {}, nullptr,
+        [&](Ordinal) { return ++failed_probes < 0; });
+    prober.probe({Ordinal{1}});
+    // Five short periods without a probe.
+    EXPECT_TRUE(test::eventually([&] {
+        const int before = failed_probes;
+        bool second_is_over = false;
+        Timer second(loop);
+        second.set(seconds(1), [&] { second_is_over = true; });
+        while (!second_is_over)
+            loop.run_one(seconds(1));
+        return before > 1 && failed_probes == before;
+    }));
     prober.stop();
     tasks.stop();
 }
