@@ -74,24 +74,28 @@ std::optional<Metrics> metrics_beside(const etcd::Url& client_port, MemberId mem
 
 // The handshake ends at the server's certificate, so it needs none of a peer, and sends no request.
 bool read_certificate(const etcd::Url& url, const etcd::Url& way, RunningEtcd& found) {
-    std::optional<Instant> end;
+    std::optional<Certificate> shown;
     http::Request request{"https://" + authority(url)};
     request.connect_to = authority(way);
     request.secure = [&](SSL_CTX* context) {
         SSL_CTX_set_verify(context, SSL_VERIFY_PEER, nullptr);
         const auto note = [](X509_STORE_CTX* chain, void* to) {
-            *static_cast<std::optional<Instant>*>(to) =
-                pki::end_of(X509_STORE_CTX_get0_cert(chain));
+            X509* certificate = X509_STORE_CTX_get0_cert(chain);
+            *static_cast<std::optional<Certificate>*>(to) = {
+                "", pki::end_of(certificate) - clock::wall(),
+                pki::begin_of(certificate) - clock::wall()};
             return 0;
         };
-        SSL_CTX_set_cert_verify_callback(context, note, &end);
+        SSL_CTX_set_cert_verify_callback(context, note, &shown);
     };
     static_cast<void>(http::fetch(request, call_deadline));
-    if (end)
-        found.certificates.push_back({"the certificate at " + request.url, *end - clock::wall()});
-    else
+    if (!shown) {
         found.unread_certificates.push_back(request.url);
-    return end.has_value();
+        return false;
+    }
+    shown->name = "the certificate at " + request.url;
+    found.certificates.push_back(std::move(*shown));
+    return true;
 }
 
 PeerPort probe_peer_port(const ListedMember& member, ClusterId cluster, const Route& route,

@@ -140,6 +140,21 @@ TEST(Check, NamesACertificateThatEndsVcluster1766) {
                     "certificate"));
 }
 
+TEST(Check, NamesACertificateOfThePeerPortThatIsNotValidYet) {
+    Cluster cluster({1, Wire::tls, {}});
+    const TempDir early;
+    std::filesystem::copy(cluster.dir() / "pki", early.path());
+    ASSERT_TRUE(pki::renew(early.path(), {"peer"}, clock::wall() + hours(48)));
+    cluster.at(0).kill();
+    cluster.start(0, "existing",
+                  {"--peer-cert-file=" + (early / "peer.crt").string(),
+                   "--peer-key-file=" + (early / "peer.key").string()});
+    ASSERT_TRUE(eventually([&] { return cluster.at(0).client().status(patience).serves; }));
+    EXPECT_TRUE(has(found({"--endpoint", cluster.at(0).endpoint().client_url, "--cert-dir",
+                           cluster.dir() / "pki"}),
+                    "certificate"));
+}
+
 TEST(Check, TakesTheCertificatesOfK3sAndABackupEndsWithoutAny) {
     Cluster cluster({1, Wire::tls, {}});
     const TempDir k3s;
