@@ -334,12 +334,14 @@ TEST_F(Kubectl, VolumesAndTheQuotaGrowWhileAClientWrites) {
 
 TEST_F(Kubectl, AClientPodWritesWithTheSecretThatTheAgentsCreate) {
     form({.replicas = 1, .set = {"quorate.clients={vcluster}"}});
+    // vCluster's own Service leads to its API server.
+    const std::string service = cluster().is_in_vcluster() ? "q-headless" : "q";
     const Json container = {
         {"name", "client"},
         {"image", cluster().image_of(0)},
         {"command",
-         {"etcdctl", "--endpoints=q:2379", "--cacert=/tls/ca.crt", "--cert=/tls/tls.crt",
-          "--key=/tls/tls.key", "put", "from", "a client"}},
+         {"etcdctl", "--endpoints=" + service + ":2379", "--cacert=/tls/ca.crt",
+          "--cert=/tls/tls.crt", "--key=/tls/tls.key", "put", "from", "a client"}},
         {"volumeMounts", {{{"name", "tls"}, {"mountPath", "/tls"}}}}};
     const Json volume = {{"name", "tls"}, {"secret", {{"secretName", "q-client-vcluster"}}}};
     const Json pod = {

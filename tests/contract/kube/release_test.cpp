@@ -306,6 +306,16 @@ TEST_F(Release, ThatAQuotaRefusesGetsItsPodFromThePrintedCommand) {
     EXPECT_THAT(status(), Not(HasSubstr("must specify")));
 }
 
+// The command would change only some containers, and the quota would refuse the new pods too.
+TEST_F(Release, ThatAQuotaRefusesGetsNoCommandIfItsPodsHaveAnUnknownContainer) {
+    must({"kubectl", "create", "quota", "limits", "--hard=limits.cpu=8"});
+    await("resourcequotas", "limits", "/status/used/limits.cpu", "0");
+    must(helm("quorate.controlPlane.command={kube-apiserver}"));
+    must({"kubectl", "patch", "statefulset/q", "--patch",
+          "spec: {template: {spec: {containers: [{name: mesh, image: x/y}]}}}"});
+    EXPECT_THAT(status_with("mesh"), Not(HasSubstr("set resources")));
+}
+
 TEST_F(Release, StatusNamesEachObstacleBetweenAClaimAndARunningPod) {
     must(helm(set + "persistence.volumeClaim.storageClass=typo"));
     EXPECT_THAT(status_with("\"typo\" not found"),
