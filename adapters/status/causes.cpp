@@ -10,6 +10,7 @@
 #include "adapters/pki/pki.hpp"
 #include "adapters/status/prompt.hpp"
 #include "core/explain.hpp"
+#include "core/rules/etcd_versions.hpp"
 
 namespace quorate::agent::causes {
 namespace {
@@ -235,6 +236,17 @@ Finding etcd_exited(const AgentConfig& config, const ChildExit& exit) {
             .what = explain(Observation{EtcdExited{exit}}),
             .doing = "the agent checks the volume and restarts etcd",
             .next_step = {step_after(config, exit.exit_class)}};
+}
+
+Finding start_is_refused(const AgentConfig& config, const Refused& refusal) {
+    return {.topic = Topic::replica,
+            .replica = config.self,
+            .what = "etcd cannot be started: " + refusal.text,
+            .doing = "tries again",
+            .next_step = {refusal.refusal == Refusal::not_possible
+                              ? "make " + config.etcd.string() + " a working etcd " +
+                                    quorate::to_text(config.etcd_version) + " again"
+                              : "repair the file or the disk that this names"}};
 }
 
 CheckOutcome backup_is_unreadable(const std::string& store, const Failure& cause) {

@@ -27,6 +27,7 @@ Finding agents_are_refused(const AgentConfig& config);
 Finding out_of_memory(const AgentConfig& config, const std::optional<process::MemoryLimit>& limit,
                       PodManagement policy);
 Finding etcd_exited(const AgentConfig& config, const ChildExit& exit);
+Finding start_is_refused(const AgentConfig& config, const Refused& refusal);
 
 CheckOutcome backup_is_unreadable(const std::string& store, const Failure& cause);
 CheckOutcome backup_is_ahead(const std::string& store, const VerifiedBackup& seen);

@@ -40,6 +40,21 @@ TEST_F(RollingRestart, OfTheLastMemberNeedsNoWriteAfterTheRemovalOfTheOther) {
     EXPECT_EQ(cluster().record().epoch, Epoch{1}) << "it needed a rebuild";
 }
 
+TEST_F(RollingRestart, NamesAnEtcdProgramThatIsGoneInPlaceOfTheLastExit) {
+    form({.replicas = 1, .set = {}, .lone_etcd = true});
+    writer().stop();
+    std::filesystem::rename(cluster().etcd(), scratch / "etcd");
+    cluster().kill_etcd(0);
+    const auto is_named = [&] {
+        return says(cluster().command({"status"}).out,
+                    "next step: make " + cluster().etcd().string() + " a working etcd");
+    };
+    cluster().await("the program in the status", is_named);
+    std::filesystem::rename(scratch / "etcd", cluster().etcd());
+    cluster().await_steady(1);
+    EXPECT_FALSE(is_named());
+}
+
 TEST_F(RollingRestart, KeepsEachSettingForLaterStarts) {
     form_of(1);
     must({"set", "quota=3GiB"});

@@ -243,6 +243,13 @@ void Health::etcd_exited(const State& state, ChildExit& exit) {
     if (crashes_.crashes() == 1) first_crash_ = clock::wall();
 }
 
+void Health::start_ended(const CommandEnded& ended) {
+    const auto* refusal = std::get_if<Refused>(&ended.outcome);
+    if (refusal == nullptr) return refused_start_.reset();
+    last_exit_.reset();
+    note(refused_start_, causes::start_is_refused(config_, *refusal), clock::wall());
+}
+
 std::string Health::doubt(const State& state) const {
     if (passed_round_ != round_) return "it has not passed a health check yet";
     const bool is_slow = checking_for_ && *checking_for_ >= check_is_slow_after;
@@ -263,6 +270,9 @@ Span Health::sync_time_so_far() const {
 
 std::vector<Finding> Health::problems(const State& state) const {
     std::vector<Finding> all;
+    // In the other phases no start is tried, so the cause may be gone.
+    if (refused_start_ && state.replica.phase == ReplicaPhase::serving)
+        all.push_back(*refused_start_);
     for (const auto* found : {&run_.storage, &run_.connections, &run_.writes, &run_.authentication})
         if (*found) all.push_back(**found);
     // Without data, etcd is not restarted: the replica joins as a new member.

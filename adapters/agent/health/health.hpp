@@ -29,6 +29,8 @@ class Health {
     void tick(const State& state, pid_t etcd);
     // Call it before the core gets the exit. Adds the cause if the kernel knows it.
     void etcd_exited(const State& state, ChildExit& exit);
+    // Call it with the outcome of each StartEtcd. A process that cannot be spawned never exits.
+    void start_ended(const CommandEnded& ended);
 
     // A rolling restart begins. A disk that has just begun to hang looks healthy, so only a full
     // check that begins after this call counts.
@@ -77,6 +79,7 @@ class Health {
     Instant first_crash_;  // wall time
     std::optional<Finding> last_exit_;
     std::optional<OutOfMemory> last_oom_;  // the cause of `last_exit_`, while it is shown
+    std::optional<Finding> refused_start_;
     Run run_;
     std::vector<Span> sync_times_;  // the oldest first
     std::optional<Bytes> disk_free_;

@@ -70,15 +70,18 @@ void ReplicaHealth::preview(const State& state, Observation& observation) {
         if (seen->record && seen->record->operation) expect(state, *seen->record->operation);
     if (const auto* requested = std::get_if<OperationRequested>(&observation))
         expect(state, requested->operation);
-    if (const auto* ended = std::get_if<CommandEnded>(&observation)) note_stamp(state, *ended);
+    if (const auto* ended = std::get_if<CommandEnded>(&observation)) note_start(state, *ended);
 }
 
-// The core repeats the last step before a start until it succeeds, and keeps no cause.
-void ReplicaHealth::note_stamp(const State& state, const CommandEnded& ended) {
+// The core repeats a start, and the last step before it, until it succeeds, and keeps no cause.
+void ReplicaHealth::note_start(const State& state, const CommandEnded& ended) {
     const Command* command = state.in_flight.find(ended.id);
     if (command == nullptr) return;
     // A repair that this release can do without is no problem once etcd starts.
-    if (std::holds_alternative<StartEtcd>(command->body)) return refused_stamp_.reset();
+    if (std::holds_alternative<StartEtcd>(command->body)) {
+        refused_stamp_.reset();
+        return health_.start_ended(ended);
+    }
     const bool repairs = std::holds_alternative<RepairMembers>(command->body);
     if (!repairs && !std::holds_alternative<StampVolume>(command->body)) return;
     const std::string what =

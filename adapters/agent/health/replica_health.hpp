@@ -46,7 +46,7 @@ class ReplicaHealth {
   private:
     bool etcd_is_refused() const;
     void expect(const State& state, const Operation& operation);
-    void note_stamp(const State& state, const CommandEnded& ended);
+    void note_start(const State& state, const CommandEnded& ended);
     void post_verdict(const State& state);
     void clean_up_after(OperationId id);
 
