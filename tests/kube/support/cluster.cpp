@@ -125,7 +125,12 @@ void Cluster::apply_in_vcluster() const {
         render.insert(render.end(), {"--set", value});
     const fs::path file = programs_ / "quorate.yaml";
     std::ofstream(file) << must_helm(render);
-    must_helm({"upgrade", "--install", release, chart, "--namespace", space_, "--values", file});
+    Words install{"upgrade", "--install", release, chart, "--namespace", space_, "--values", file};
+    // An owner gives vCluster's chart the same values. Cases lower the memory only to kill etcd.
+    for (const std::string& value : set_)
+        if (value.starts_with("controlPlane.statefulSet.resources.limits.cpu="))
+            install.insert(install.end(), {"--set", value});
+    must_helm(install);
 }
 
 Cluster::~Cluster() {

@@ -91,6 +91,7 @@ spec:
       containers:
         - name: syncer
           image: localhost/like-vcluster:1
+          resources: {{ toJson $set.resources }}
           env:
             - {name: ETCDCTL_ENDPOINTS, value: "https://{{ $etcd.endpoint }}"}
             - {name: ETCDCTL_CACERT, value: {{ $etcd.tls.caFile }}}
