@@ -361,7 +361,11 @@ TEST_F(Kubectl, AClientPodWritesWithTheSecretThatTheAgentsCreate) {
     cluster().await("the Secret of a client that was added later", [&] {
         return !object({"v1", "secrets", cluster().space(), "q-client-later"}).is_null();
     });
-    EXPECT_EQ(cluster().pod_uid(0), uid);
+    // vCluster replaces its pods for every change of its values.
+    if (cluster().is_in_vcluster())
+        cluster().await_steady(1);
+    else
+        EXPECT_EQ(cluster().pod_uid(0), uid);
 
     EXPECT_TRUE(has(quorate({"auth", "enable"}).err, "client vcluster: has no etcd user"));
     EXPECT_TRUE(has(quorate({"client", "add", "vcluster", "--all-keys"}).out,

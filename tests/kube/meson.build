@@ -47,9 +47,18 @@ cases_in_full_runs = [
   'WaitingPods.AnUpgradeWaitsForAPodThatIsDown',
 ]
 kube_cases = ':'.join(cases_in_full_runs)
+# In pods like vCluster's. Left out are the cases that need OrderedReady, a pod that waits for the quorum, an object
+# or a right of Quorate's own chart, or a chart of their own.
+cases_in_vcluster = ':'.join([
+  'Api.*', 'Backup.Brings*', 'Conditions.*', 'Damage.*', 'Dns.*', 'Forming.*', 'Journals.*', 'Kubectl.*', 'Nodes.*',
+  'Partitions.*', 'Restarts.*', 'Rollouts.*', 'Scaling.*', 'Security.*',
+]) + '-' + ':'.join([
+  '*Order*', '*Policy*', '*ReplicaCountIsSetBack', 'Forming.TheQuota*', 'Forming.ASecondRelease*', '*RestrictedProfile',
+])
 kube_runs = {
   'kube': [kube_cases, '--jobs', '2'],
   'kube-long': ['-' + kube_cases],
+  'kube-vcluster-long': [cases_in_vcluster],
   'kube-ipv6-long': ['StrictCluster.*', '--ip', '6', '--domain', 'corp.example'],
   'kube-1.35-long': [kube_cases, '--kube', '1.35'],
 }
@@ -57,7 +66,8 @@ foreach name, what : kube_runs
   test(name, find_program(source_root / 'tools/e2e-kube'),
     suite: name == 'kube' ? ['kube'] : ['kube', 'long'],
     args: ['test'] + what,
-    env: {'QUORATE_BINARY': quorate.full_path(), 'QUORATE_KUBE_CASES': kube_e2e.full_path()},
+    env: {'QUORATE_BINARY': quorate.full_path(), 'QUORATE_KUBE_CASES': kube_e2e.full_path(),
+          'QUORATE_KUBE_IN_VCLUSTER': name == 'kube-vcluster-long' ? '1' : ''},
     depends: [quorate, quorate_sim, kube_e2e],
     is_parallel: false,
     timeout: name == 'kube' ? 1500 : 14400)
