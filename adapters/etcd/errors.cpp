@@ -85,6 +85,11 @@ bool was_never_sent(std::string_view text) {
 
 }  // namespace
 
+bool is_about_certificates(const Refused& refused) {
+    return refused.refusal == Refusal::not_reachable &&
+           refused.text.find("certificate") != std::string::npos;
+}
+
 bool is_about_users(const Refused& refused) {
     return std::any_of(rows.begin(), rows.end(), [&](const Row& row) {
         return row.about_users && refused.text.find(row.text) != std::string::npos;

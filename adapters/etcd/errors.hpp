@@ -26,6 +26,8 @@ NotDone classify(int code, std::string_view text);
 
 // etcd's authentication is on, and the caller is no user of it, or may not do this.
 bool is_about_users(const Refused& refused);
+// The TLS handshake failed for a certificate of either side. gRPC has no status code for that.
+bool is_about_certificates(const Refused& refused);
 
 template <class T>
 Answer<T> not_done(NotDone why) {

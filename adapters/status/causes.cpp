@@ -249,6 +249,13 @@ Finding start_is_refused(const AgentConfig& config, const Refused& refusal) {
                               : "repair the file or the disk that this names"}};
 }
 
+CheckOutcome own_certificates_fail(const std::string& error) {
+    return check_fails(
+        "a new connection to its own etcd fails with the certificates on its disk: " + error,
+        {"check this machine's clock, its firewall, and that certificates, keys and "
+         "CA belong together"});
+}
+
 CheckOutcome backup_is_unreadable(const std::string& store, const Failure& cause) {
     return {cause.kind == FailureKind::refused ? Truth::fails : Truth::unknown,
             "it cannot read the backup in " + store + ": " + cause.what,

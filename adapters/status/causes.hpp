@@ -29,6 +29,7 @@ Finding out_of_memory(const AgentConfig& config, const std::optional<process::Me
 Finding etcd_exited(const AgentConfig& config, const ChildExit& exit);
 Finding start_is_refused(const AgentConfig& config, const Refused& refusal);
 
+CheckOutcome own_certificates_fail(const std::string& error);
 CheckOutcome backup_is_unreadable(const std::string& store, const Failure& cause);
 CheckOutcome backup_is_ahead(const std::string& store, const VerifiedBackup& seen);
 CheckOutcome backup_is_not_shared(const std::string& store, const VerifiedBackup& seen);

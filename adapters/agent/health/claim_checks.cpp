@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "adapters/agent/peers.hpp"
+#include "adapters/status/causes.hpp"
 #include "adapters/status/prompt.hpp"
 #include "core/facts/evidence.hpp"
 
@@ -44,11 +45,7 @@ CheckOutcome check_own_certificates(const AgentConfig& config, etcd::Client& own
     if (auto files = check_certificate_files(config); !has_passed(files)) return files;
     std::string error = error_in(own.reach_peer_port(cluster, link_deadline));
     if (error.empty()) error = error_in(own.reach_client_port(link_deadline));
-    if (error.empty()) return check_passes();
-    return check_fails(
-        "a new connection to its own etcd fails with the certificates on its disk: " + error,
-        {"check this machine's clock, its firewall, and that certificates, keys and "
-         "CA belong together"});
+    return error.empty() ? check_passes() : causes::own_certificates_fail(error);
 }
 
 CheckResult check_members(const AgentConfig& config, const Facts& facts) {

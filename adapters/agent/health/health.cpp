@@ -180,7 +180,11 @@ void Health::checked(const Findings& found) {
     if (!own_serves) {
         const auto own = prober_.latest().find(config_.self.value);
         if (own == prober_.latest().end() || own->second.answers) return;
-        if (const CheckOutcome cause = check_listens_for_clients(config_); !has_passed(cause))
+        // The checks of the claims name these causes too, but run only while the member serves.
+        const CheckOutcome cause = refusal != nullptr && etcd::is_about_certificates(*refusal)
+                                       ? causes::own_certificates_fail(refusal->text)
+                                       : check_listens_for_clients(config_);
+        if (!has_passed(cause))
             note(run_.connections,
                  {Topic::replica,
                   config_.self,
