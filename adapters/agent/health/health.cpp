@@ -179,7 +179,12 @@ void Health::checked(const Findings& found) {
     // If the open connection does not serve either, the cause is not the new connection.
     if (!own_serves) {
         const auto own = prober_.latest().find(config_.self.value);
-        if (own == prober_.latest().end() || own->second.answers) return;
+        if (own == prober_.latest().end()) return;
+        if (own->second.answers) {
+            // It only lacks a quorum now, so the cause of its silence is gone.
+            if (run_.failed_connections < failed_connections_max) run_.connections.reset();
+            return;
+        }
         // The checks of the claims name these causes too, but run only while the member serves.
         const CheckOutcome cause = refusal != nullptr && etcd::is_about_certificates(*refusal)
                                        ? causes::own_certificates_fail(refusal->text)
