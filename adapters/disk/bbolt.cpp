@@ -160,6 +160,7 @@ class Page {
   public:
     explicit Page(std::string_view image) : image_(image) {}
 
+    std::size_t size() const { return image_.size(); }
     std::uint16_t flags() const { return load_le16(image_.substr(8)); }
     std::size_t count() const { return load_le16(image_.substr(10)); }
 
@@ -208,6 +209,29 @@ class Walk {
         return walk_page(meta_.root, top, 0);
     }
 
+    // True: the part ended before the first record. A bucket that is missing has no records.
+    Result<bool> run_backwards(const DbPart& part) {
+        std::string bucket;
+        Backwards top{{.bucket = ""}, [&](const Element& element) {
+                          if (element.key == part.bucket) bucket = element.value;
+                      }};
+        QUORATE_TRY(walk_back(meta_.root, top, 0));
+        if (bucket.empty()) return false;
+        if (bucket.size() < bucket_header_size)
+            return damaged(meta_.root, "has a malformed bucket");
+        Backwards named{part, [&](const Element& element) {
+                            see_({part.bucket, element.key, element.value});
+                        }};
+        const std::string_view image = std::string_view(bucket).substr(bucket_header_size);
+        if (const std::uint64_t root = load_le64(bucket); root != 0)
+            QUORATE_TRY(walk_back(root, named, 0));
+        else if (image.size() < page_header_size || Page(image).flags() != leaf_page)
+            return damaged(meta_.root, "has a malformed inline bucket");
+        else
+            QUORATE_TRY(walk_leaf_back(meta_.root, Page(image), named));
+        return named.left.size == 0;
+    }
+
     // run() does not enter this bucket, and only notes its root there.
     void skip(FirstBucket& bucket) { skipped_ = &bucket; }
 
@@ -226,6 +250,48 @@ class Walk {
         std::string name;
         std::optional<std::string> last_key;
     };
+
+    struct Backwards {
+        DbPart left;
+        std::function<void(const Element&)> see;
+        bool has_begun = false;
+    };
+
+    Result<void> walk_back(std::uint64_t id, Backwards& walk, int depth) {
+        if (depth > depth_max) return damaged(id, "exceeds the maximum tree depth");
+        const Page page(QUORATE_TRY(read_page(id, static_cast<std::size_t>(depth))));
+        if (page.flags() == leaf_page) return walk_leaf_back(id, page, walk);
+        if (page.flags() != branch_page)
+            return damaged(id, "is neither a branch page nor a leaf page");
+        for (std::size_t i = page.count(); i-- > 0 && walk.left.size > 0;) {
+            const auto element = page.branch_element(i);
+            if (!element) return damaged(id, "has an element that points outside the page");
+            // A child has no key below its own.
+            if (!walk.has_begun && walk.left.before && element->key >= *walk.left.before) continue;
+            QUORATE_TRY(walk_back(element->child, walk, depth + 1));
+        }
+        return {};
+    }
+
+    Result<void> walk_leaf_back(std::uint64_t id, const Page& page, Backwards& walk) {
+        DbPart& left = walk.left;
+        std::uint64_t size = 0;
+        for (std::size_t i = page.count(); i-- > 0;) {
+            const auto element = page.leaf_element(i);
+            if (!element) return damaged(id, "has an element that points outside the page");
+            if (left.before && element->key >= *left.before) {
+                if (walk.has_begun) return damaged(id, "has keys out of order");
+                continue;
+            }
+            size += element_size + element->key.size() + element->value.size();
+            if (size > page.size()) return damaged(id, "has elements that overlap");
+            walk.has_begun = true;
+            left.before = element->key;
+            walk.see(*element);
+        }
+        left.size -= std::min(left.size, size);
+        return {};
+    }
 
     Result<void> walk_page(std::uint64_t id, Bucket& bucket, int depth) {
         if (depth > depth_max) return damaged(id, "exceeds the maximum tree depth");
@@ -370,6 +436,16 @@ Result<DbPages> walk_db(const fs::path& path, const SeeRecord& see) {
     QUORATE_TRY(walk.run());
     auto used = QUORATE_TRY(walk.used_pages());
     return DbPages{db.meta.page_size, std::move(used)};
+}
+
+Result<PartRead> walk_running_db(File& file, const DbPart& part, const SeeRecord& see) {
+    const Meta meta = QUORATE_TRY(read_metas(file));
+    if (!plausible(meta.page_size))
+        return refused("the db is damaged: invalid page size", file.path().string());
+    QUORATE_TRY(file.read_size_again());  // bbolt enlarges the file before it commits
+    const auto has_more = Walk(file, meta, see).run_backwards(part);
+    if (QUORATE_TRY(read_metas(file)).transaction != meta.transaction) return PartRead::overwritten;
+    return QUORATE_TRY(has_more) ? PartRead::more : PartRead::all;
 }
 
 Result<void> walk_db_without(const fs::path& path, const std::string& bucket,

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -17,6 +18,8 @@
 #include "core/model/members.hpp"
 
 namespace quorate::disk {
+
+class File;
 
 struct DbFacts {
     LogIndex consistent_index;          // 0 where absent
@@ -60,6 +63,23 @@ Result<DbPages> walk_db(const std::filesystem::path& path, const SeeRecord& see)
 // Walks all buckets but this one, which is not read.
 Result<void> walk_db_without(const std::filesystem::path& path, const std::string& bucket,
                              const SeeRecord& see);
+
+// The records of one bucket that come before a key.
+struct DbPart {
+    std::string_view bucket;
+    std::optional<std::string> before = {};  // absent: from the last record on
+    std::uint64_t size = UINT64_MAX;         // bytes; the part ends with the page that reaches it
+};
+enum class PartRead : std::uint8_t {
+    more,         // there may be earlier records
+    all,          // the first record was reached
+    overwritten,  // what was seen may be garbage, and must be dropped
+};
+
+// Walks a part of a db that etcd is writing, from its last key to its first, and holds no lock.
+// bbolt uses the pages of a transaction again only after the next one has committed. So a part is
+// sound if nothing was committed while it was read, and damage is refused only then.
+Result<PartRead> walk_running_db(File& file, const DbPart& part, const SeeRecord& see);
 
 // The bucket that DbWriter wrote first: all other pages come after its own.
 struct FirstBucket {

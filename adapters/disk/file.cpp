@@ -38,6 +38,13 @@ File::~File() {
     if (descriptor_ >= 0) ::close(descriptor_);
 }
 
+Result<void> File::read_size_again() {
+    struct stat found {};
+    if (::fstat(descriptor_, &found) != 0) return failed("read", errno, path_);
+    size_ = static_cast<std::uint64_t>(found.st_size);
+    return {};
+}
+
 Result<std::size_t> File::read_at(std::uint64_t offset, std::span<char> to) const {
     std::size_t filled = 0;
     while (filled < to.size()) {

@@ -28,6 +28,9 @@ class File {
     int descriptor() const { return descriptor_; }
     const std::filesystem::path& path() const { return path_; }
 
+    // For a file that another process writes.
+    Result<void> read_size_again();
+
     // Fills `to` from `offset` on; fewer bytes only at the end of the file.
     Result<std::size_t> read_at(std::uint64_t offset, std::span<char> to) const;
 
@@ -36,7 +39,7 @@ class File {
         : descriptor_(descriptor), size_(size), path_(std::move(path)) {}
 
     int descriptor_ = -1;
-    std::uint64_t size_ = 0;  // at the time of opening
+    std::uint64_t size_ = 0;  // when it was last read
     std::filesystem::path path_;
 };
 
