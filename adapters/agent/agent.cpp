@@ -8,6 +8,7 @@
 #include "adapters/agent/backup.hpp"
 #include "adapters/agent/certificates.hpp"
 #include "adapters/agent/control_plane.hpp"
+#include "adapters/agent/db_reader.hpp"
 #include "adapters/agent/health/claim_checks.hpp"
 #include "adapters/agent/health/replica_health.hpp"
 #include "adapters/agent/inbox.hpp"
@@ -100,6 +101,7 @@ class Agent {
           tasks_(loop_, command_threads),
           health_(loop_, config_, tasks_, probing_.members, probing_.prober, health_hooks()),
           claim_checks_(config_, place, probing_.members),
+          db_reader_(config_.paths.volume / "etcd", config_.policy.probe_period * 5),
           peers_(loop_, config_, random_number(), peers_hooks()),
           outbox_(loop_, config_, settings_, *place.store(), tasks_, probing_.members,
                   probing_.prober, outbox_hooks()),
@@ -178,7 +180,8 @@ class Agent {
                 },
                 [this](const std::string& member, std::function<void()> drained) {
                     drain(member, std::move(drained));
-                }};
+                },
+                std::bind_front(&DbReader::hash, &db_reader_)};
     }
 
     Outbox::Hooks outbox_hooks() {
@@ -193,7 +196,13 @@ class Agent {
                     if (backup_) backup_->run(wanted);
                 },
                 // The core asks only an agent that has one (Settings::backs_up).
-                [this](Backup::Question question) { backup_->ask(std::move(question)); }};
+                [this](Backup::Question question) { backup_->ask(std::move(question)); },
+                [this](Ordinal replica) { return agent_of(replica); }};
+    }
+
+    AskForHash agent_of(Ordinal replica) {
+        if (replica != config_.self) return line_for_hashes(config_, replica);
+        return std::bind_front(&DbReader::hash, &db_reader_, replica);
     }
 
     void post(Observation observation) {
@@ -220,6 +229,7 @@ class Agent {
         health_.follow(state);
         claim_checks_.follow(
             {state, probing_.prober.latest(), outbox_.etcd_pid(), backup_ ? &*backup_ : nullptr});
+        db_reader_.follow(health_.own_status());
         control_plane_.follow(state, health_.own_status());
         reporter_.publish();
     }
@@ -235,6 +245,7 @@ class Agent {
             health_.post_sync_time();
             probing_.prober.syncs_take(health_.sync_time_so_far());
             probing_.prober.disk_has_free(health_.disk_free());
+            probing_.prober.live_data_takes(db_reader_.live_size());
             probing_.prober.backup_has_read(backup_ ? backup_->read_up_to() : std::nullopt);
             follow_state();  // indexes change without events; this shows them to people
             stop_.tick(inbox_.state(), outbox_.etcd_pid() != 0);
@@ -328,6 +339,7 @@ class Agent {
     Tasks tasks_;
     ReplicaHealth health_;
     ClaimChecks claim_checks_;
+    DbReader db_reader_;
     Peers peers_;
     Outbox outbox_;
     Inbox inbox_;

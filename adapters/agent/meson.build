@@ -1,6 +1,6 @@
 adapters_agent = static_library('adapters_agent',
   'agent.cpp', 'backup.cpp', 'certificates.cpp', 'health/disk_probe.cpp', 'health/health.cpp',
-  'comparison.cpp', 'downgrade.cpp', 'journaling.cpp', 'members.cpp', 'names.cpp', 'outbox.cpp', 'peers.cpp', 'prober.cpp',
+  'comparison.cpp', 'db_reader.cpp', 'downgrade.cpp', 'journaling.cpp', 'members.cpp', 'names.cpp', 'outbox.cpp', 'peers.cpp', 'prober.cpp',
   'service.cpp', 'store_feed.cpp', 'etcd_start.cpp',
   'stop_request.cpp',
   'etcd_stop.cpp', 'control_plane.cpp', 'inbox.cpp', 'health/replica_health.cpp', 'reporter.cpp',

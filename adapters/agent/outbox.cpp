@@ -4,7 +4,6 @@
 #include <cstdlib>
 #include <utility>
 
-#include "adapters/agent/comparison.hpp"
 #include "adapters/agent/downgrade.hpp"
 #include "adapters/agent/etcd_start.hpp"
 #include "adapters/agent/peers.hpp"
@@ -106,6 +105,21 @@ Result<process::Spec> etcd_command(const AgentConfig& config, const Settings& se
     return spec;
 }
 
+SmallMap<Ordinal, MemberStatus> other_voters(const Prober& prober, Ordinal self) {
+    SmallMap<Ordinal, MemberStatus> others;
+    for (const auto& [ordinal, status] : prober.latest())
+        if (ordinal != self.value && status.answers && !status.learner)
+            others[Ordinal{ordinal}] = status;
+    return others;
+}
+
+StartEtcd without_initial_check(StartEtcd start, Version version) {
+    const std::vector<std::string> for_logs = log_flags_for(version);
+    for (const std::string& flag : flags_for(version))
+        if (std::ranges::count(for_logs, flag) == 0) std::erase(start.flags, flag);
+    return start;
+}
+
 std::string locked_by(const disk::Volume& volume) {
     const std::string holders = lock_holders(volume.root / "etcd");
     return holders.empty() ? "" : "locked by " + holders;
@@ -182,14 +196,21 @@ struct Outbox::Execute {
     void operator()(const StampVolume& body) const {
         auto* self = &box;
         self->former_data_.look();  // the core may have to make room
-        box.volume_tasks_.run([self, id = command.id, identity = body.identity] {
+        box.volume_tasks_.run([self, id = command.id, identity = body.identity,
+                               others = other_voters(box.prober_, box.config_.self),
+                               end = clock::since_boot() + Span{deadline.us / 4 * 3}] {
             const auto kept = disk::keep_before_upgrade(
                 self->volume_, {last_release(identity), self->config_.etcd_version, clock::wall()});
             auto stamped =
                 ended_with(id, disk::stamp(self->volume_, identity), Refusal::disk, Nothing{});
             // If this fails, data can still be set aside, unless the disk is full by then.
             static_cast<void>(disk::prepare_set_aside(self->volume_).has_value());
-            return std::function<void()>([self, kept, stamped = std::move(stamped)] {
+            const bool passed =
+                std::holds_alternative<Done>(stamped.outcome) &&
+                passes_initial_check(self->volume_.root / "etcd", others, self->hooks_.agent_of,
+                                     end - clock::since_boot());
+            return std::function<void()>([self, kept, passed, stamped = std::move(stamped)] {
+                self->passed_initial_check_ = passed;
                 if (!kept)
                     self->hooks_.log("the data was not copied before this etcd upgrade: " +
                                      kept.error().what + " (" + kept.error().where + ")");
@@ -304,8 +325,9 @@ struct Outbox::Execute {
         box.hooks_.ask_backup({command.id, body, deadline, box.hooks_.post});
     }
     void operator()(const CompareContent& body) const {
-        box.on_worker(command, [&members = box.members_, body, d = deadline](CommandId id) {
-            return CommandEnded{id, Done{}, compare_content(members, body, d)};
+        box.on_worker(command, [self = &box, body, d = deadline](CommandId id) {
+            return CommandEnded{id, Done{},
+                                compare_content(self->members_, self->hooks_.agent_of, body, d)};
         });
     }
     void operator()(const DisarmCorrupt& body) const {
@@ -485,7 +507,10 @@ void Outbox::start_etcd(const Command& command, const StartEtcd& start) {
     // The core asks again if it missed the answer: etcd already runs.
     if (etcd_) return ended({command.id, Done{}, EtcdSpawned{etcd_->pid()}});
     if (exit_for_other_release()) return;
-    auto made = etcd_command(config_, settings_, start);
+    auto made = etcd_command(config_, settings_,
+                             std::exchange(passed_initial_check_, false)
+                                 ? without_initial_check(start, config_.etcd_version)
+                                 : start);
     if (!made) return ended({command.id, outcome_of(made.error(), Refusal::disk), Nothing{}});
     process::Spec& spec = *made;
     // Without this socket, the next regular probe finds out a little later.

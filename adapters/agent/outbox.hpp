@@ -11,6 +11,7 @@
 
 #include "adapters/agent/agent.hpp"
 #include "adapters/agent/backup.hpp"
+#include "adapters/agent/comparison.hpp"
 #include "adapters/agent/etcd_stop.hpp"
 #include "adapters/agent/members.hpp"
 #include "adapters/agent/prober.hpp"
@@ -41,6 +42,7 @@ class Outbox final : public OutboxPort {
         std::function<void(const std::string&)> log;  // a line for people
         std::function<void(bool)> run_backup;         // true: from now on; false: no longer
         std::function<void(Backup::Question)> ask_backup;
+        std::function<AskForHash(Ordinal)> agent_of;  // on any thread
     };
 
     Outbox(Loop& loop, const AgentConfig& config, const Settings& settings, RecordStore& store,
@@ -107,7 +109,8 @@ class Outbox final : public OutboxPort {
     std::unique_ptr<process::Child> etcd_;
     std::vector<std::string> etcd_trusts_;
     std::unique_ptr<process::ReadySocket> etcd_ready_;
-    bool stop_waits_ = false;  // for what must end before etcd
+    bool passed_initial_check_ = false;  // holds for the next start only
+    bool stop_waits_ = false;            // for what must end before etcd
     EtcdStop etcd_stop_;
     Timer renew_timer_;
     Fence held_;

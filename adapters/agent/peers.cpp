@@ -17,6 +17,8 @@ constexpr std::size_t exchange_threads = 4;
 constexpr Span exchange_deadline = seconds(1);
 
 constexpr Span drain_deadline = seconds(2);
+// An agent that misses it costs its member a stall, so a busy one gets time.
+constexpr Span hash_request_deadline = seconds(4);
 constexpr Span asking_period = milliseconds(200);
 constexpr Span warn_period = minutes(1);
 
@@ -62,6 +64,7 @@ Result<void> Peers::start(const Facts& facts) {
     handlers.doubted = [this](peer::Doubt why, const std::string& what) {
         loop_.post([this, why, what] { doubt(peer::name_of(why), what); });
     };
+    if (hooks_.hash) handlers.hash = hooks_.hash;
     if (hooks_.drain)
         handlers.drain = [this](std::string_view member) {
             const auto drained = std::make_shared<std::promise<void>>();
@@ -81,6 +84,12 @@ Result<void> Peers::start(const Facts& facts) {
 
 void ask_to_drain(const AgentConfig& config, Ordinal replica, MemberId member) {
     static_cast<void>(client_of(config, replica)->drain(member, drain_deadline).has_value());
+}
+
+AskForHash line_for_hashes(const AgentConfig& config, Ordinal replica) {
+    return [client = client_of(config, replica)](const peer::HashRequest& request) {
+        return client->hash(request, hash_request_deadline);
+    };
 }
 
 Result<void> reach_agent(const AgentConfig& config, Ordinal replica, Span deadline) {

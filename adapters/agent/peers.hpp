@@ -18,6 +18,7 @@
 #include <string>
 
 #include "adapters/agent/agent.hpp"
+#include "adapters/agent/comparison.hpp"
 #include "adapters/base/loop.hpp"
 #include "adapters/peer/client.hpp"
 #include "adapters/peer/server.hpp"
@@ -52,6 +53,8 @@ class Peers {
         std::function<void(Ordinal, std::string)> came_from = [](Ordinal, const std::string&) {};
         // Another agent asks to drain this member, given in hex. Calls back if that was done.
         std::function<void(const std::string& member, std::function<void()> drained)> drain = {};
+        // On the thread of peer::Server; see its Handlers.
+        std::function<peer::HashProgress(Ordinal, const peer::HashRequest&)> hash = {};
     };
 
     // `boot`: a random number, new at each start of the agent.
@@ -126,6 +129,9 @@ class Peers {
 // Asks the agent of `replica` to drain its member, and waits a moment until it has. Without an
 // answer the removal goes on all the same, and may fail a few requests. Any thread may call.
 void ask_to_drain(const AgentConfig& config, Ordinal replica, MemberId member);
+
+// Has a connection of its own to the agent of `replica`. Any thread may call.
+AskForHash line_for_hashes(const AgentConfig& config, Ordinal replica);
 
 // Opens a new connection to the agent of `replica`. Any thread may call.
 Result<void> reach_agent(const AgentConfig& config, Ordinal replica, Span deadline);

@@ -197,6 +197,7 @@ void Prober::answered(Ordinal ordinal, MemberStatus status, std::optional<Member
     if (status.storage) {
         status.storage->backed_up = backed_up_;
         status.storage->disk_free = disk_free_;
+        status.storage->live = live_;
     }
     const MemberStatus before = std::exchange(latest_[ordinal.value], status);
     // The member no longer answers. First posts how far it had come, which was not posted while it

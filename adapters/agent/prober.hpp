@@ -33,9 +33,10 @@ class Prober {
     // A read waits for the syncs of the writes before it, on several members. So on slow disks a
     // probe gets more time.
     void syncs_take(Span sync_time) { slow_deadline_ = sync_time * 15; }
-    // These two fields of StorageStatus do not come from etcd.
+    // These three fields of StorageStatus do not come from etcd.
     void backup_has_read(std::optional<Revision> revision) { backed_up_ = revision; }
     void disk_has_free(std::optional<Bytes> bytes) { disk_free_ = bytes; }
+    void live_data_takes(std::optional<Bytes> bytes) { live_ = bytes; }
     // Probes this replica at once, because there is news of it.
     void ask_now(Ordinal ordinal);
     // Probes this replica often for a moment, because its member is about to start or to become a
@@ -82,6 +83,7 @@ class Prober {
     Span slowest_answer_;  // of members that served; it fades
     std::optional<Revision> backed_up_ = Revision{};
     std::optional<Bytes> disk_free_;
+    std::optional<Bytes> live_;
     Names* names_;
     std::function<bool(Ordinal)> machine_is_away_;
     bool own_runs_ = false;

@@ -263,7 +263,7 @@ BackupOutcome ContinuousBackup::write_store() {
 }
 
 BackupOutcome ContinuousBackup::compare() {
-    const auto equal = tail_->prove(*source_.member.client);
+    const auto equal = tail_->prove(*source_.member.client, source_.member.data);
     if (!equal) {
         report_.warn(text_of(equal.error()));
         report_.progress.differing_snapshot = tail_->snapshot().name;
@@ -363,7 +363,7 @@ ContinuousBackup::Work ContinuousBackup::take_snapshot() {
         const auto workplace = room_for(client.status(member_deadline).db_size.value);
         if (!workplace) return failing(BackupTask::take_snapshot, workplace.error());
         auto taken = backup::take_snapshot(client, source.member.origin, *store_, *workplace,
-                                           source.protection, differs_at);
+                                           source.protection, differs_at, source.member.data);
         if (!taken) return failing(BackupTask::take_snapshot, taken.error());
         auto tail = std::make_shared<TailWriter>(std::move(*taken), source.protection);
         return [this, tail] {

@@ -19,6 +19,7 @@ struct ServingMember {
     std::filesystem::path snapshot = {};        // then a plain one of it
     std::filesystem::path signing_key = {};     // the file of the cluster's key; it may be missing
     std::optional<etcd::ClientPort> port = {};  // nullopt: no one else uses it
+    std::filesystem::path data = {};            // its --data-dir; empty: it is on another machine
 };
 
 // Whose the backups of this member are.

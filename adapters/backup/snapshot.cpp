@@ -17,6 +17,8 @@
 #include "adapters/disk/bbolt.hpp"
 #include "adapters/disk/file.hpp"
 #include "adapters/etcd/snapshot_file.hpp"
+#include "adapters/revisions/running_db.hpp"
+#include "core/facts/sizes.hpp"
 #include "core/rules/backup/choice.hpp"
 
 namespace quorate::backup {
@@ -46,23 +48,6 @@ Failure failure_of(const etcd::Answer<T>& answer, const std::string& where) {
     }
     const auto* unclear = std::get_if<Unknown>(&answer);
     return {FailureKind::unavailable, unclear != nullptr ? unclear->text : "", where};
-}
-
-// Compares the copy with the member. etcd answers for a past revision until it is compacted.
-Result<std::optional<Proof>> prove(etcd::Client& member, const revisions::LogHash& log,
-                                   const revisions::Content& content, const std::string& name) {
-    const auto answer = member.hash(content.revision, hash_deadline);
-    const auto* reported = std::get_if<ContentHash>(&answer);
-    if (reported == nullptr) return std::optional<Proof>();
-    const auto own = log.hash(content.revision, reported->compact_revision);
-    if (!own) return std::optional<Proof>();
-    if (*own != reported->hash)
-        return refused(
-            "the snapshot differs from the member at revision " +
-                std::to_string(content.revision.value) +
-                "; the snapshot was discarded; check whether the members' data is consistent",
-            name);
-    return std::optional(Proof{reported->hash, reported->compact_revision});
 }
 
 // The file with zeros in place of free pages, which hold what was deleted, and a new trailer.
@@ -210,7 +195,7 @@ Result<std::string> read_small(store::ObjectStore& store, const std::string& nam
 Result<NewSnapshot> put_snapshot(const fs::path& db, etcd::Client* member, Manifest manifest,
                                  store::ObjectStore& store, const Protection& protection,
                                  const std::vector<StoredBackup>& before,
-                                 HistoryPosition differs_at = {}) {
+                                 HistoryPosition differs_at = {}, const fs::path& data = {}) {
     std::error_code error;
     manifest.db_size = fs::file_size(db, error) - etcd::snapshot_trailer_size;
     if (error) return failed("read", error.value(), db);
@@ -224,8 +209,14 @@ Result<NewSnapshot> put_snapshot(const fs::path& db, etcd::Client* member, Manif
     manifest.behind = later_state_of(before, owner, content.revision, differs_at);
     auto log = QUORATE_TRY(revisions::read_log_hash(db));
     if (member != nullptr) {
-        const auto proof = QUORATE_TRY(prove(*member, log, content, manifest.origin.member));
-        manifest.proof = proof;
+        const auto proof = prove(*member, data, log, content.revision);
+        if (!proof)
+            return refused(
+                "the snapshot differs from the member at revision " +
+                    std::to_string(content.revision.value) +
+                    "; the snapshot was discarded; check whether the members' data is consistent",
+                manifest.origin.member);
+        manifest.proof = *proof;
     }
 
     const Give give = [&](const store::Sink& to) {
@@ -252,9 +243,25 @@ Result<NewSnapshot> put_snapshot(const fs::path& db, etcd::Client* member, Manif
 
 }  // namespace
 
+// etcd answers for a past revision until it is compacted.
+Result<std::optional<Proof>> prove(etcd::Client& member, const fs::path& data,
+                                   const revisions::LogHash& copy, Revision at) {
+    if (!data.empty() && member.status(status_deadline).db_size > etcd_hashes_up_to)
+        if (const auto file = revisions::hash_running_db(data, at);
+            file && copy.hash(at, file->compact_revision) == file->hash)
+            return std::optional(Proof{file->hash, file->compact_revision});
+    const auto answer = member.hash(at, hash_deadline);
+    const auto* reported = std::get_if<ContentHash>(&answer);
+    const auto own = reported ? copy.hash(at, reported->compact_revision) : std::nullopt;
+    if (!own) return std::optional<Proof>();
+    if (*own != reported->hash) return refused("differs from the member", "the copy");
+    return std::optional(Proof{reported->hash, reported->compact_revision});
+}
+
 Result<NewSnapshot> take_snapshot(etcd::Client& member, const Origin& origin,
                                   store::ObjectStore& store, const fs::path& workplace,
-                                  const Protection& protection, HistoryPosition differs_at) {
+                                  const Protection& protection, HistoryPosition differs_at,
+                                  const fs::path& data) {
     const auto before = QUORATE_TRY(survey(store, protection));
     Manifest manifest;
     manifest.taken_at = clock::wall();
@@ -270,7 +277,7 @@ Result<NewSnapshot> take_snapshot(etcd::Client& member, const Origin& origin,
     if (!std::holds_alternative<Bytes>(saved))
         return tl::unexpected(failure_of(saved, origin.member));
     return put_snapshot(raw.path(), &member, std::move(manifest), store, protection, before,
-                        differs_at);
+                        differs_at, data);
 }
 
 Result<NewSnapshot> take_snapshot(const fs::path& db, const Origin& origin,

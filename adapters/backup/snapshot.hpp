@@ -79,15 +79,22 @@ struct NewSnapshot {
     revisions::LogHash log;  // goes on with the changes after it
 };
 
+// Compares a copy with the member at revision `at`. `data`: the member's --data-dir, if it is on
+// this machine; then the member need not stall for its hash, unless the two differ. nullopt: they
+// cannot be compared. A failure: they differ.
+Result<std::optional<Proof>> prove(etcd::Client& member, const std::filesystem::path& data,
+                                   const revisions::LogHash& copy, Revision at);
+
 // Takes one from a member that runs, and leaves out what was deleted and only waits in free pages.
 // `workplace`: a directory with room for the whole database. Refused: the copy holds other data
 // than the member says that it has, or it would be the plain one in a store of encrypted
 // snapshots; nothing was kept. `differs_at`: as for later_state_of()
-// (core/rules/backup/choice.hpp).
+// (core/rules/backup/choice.hpp). `data`: as for prove().
 Result<NewSnapshot> take_snapshot(etcd::Client& member, const Origin& origin,
                                   store::ObjectStore& store, const std::filesystem::path& workplace,
                                   const Protection& protection = {},
-                                  HistoryPosition differs_at = {});
+                                  HistoryPosition differs_at = {},
+                                  const std::filesystem::path& data = {});
 
 // The same from the file of a plain snapshot, without a member to compare it with.
 Result<NewSnapshot> take_snapshot(const std::filesystem::path& db, const Origin& origin,

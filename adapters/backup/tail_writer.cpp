@@ -19,7 +19,6 @@ constexpr Span member_deadline = seconds(5);
 // For a lease that ended before it could be asked for. No lease is granted for less, so none comes
 // back with more than it had; etcd raises this to its own minimum.
 constexpr Span shortest_lease = seconds(1);
-constexpr Span proof_deadline = minutes(5);
 constexpr Span root_lookup_time = seconds(1);
 constexpr std::string_view renewed_resources[] = {"/leases/", "/masterleases/", "/events/"};
 
@@ -187,23 +186,19 @@ Result<bool> TailWriter::read_back(store::ObjectStore& store,
     return true;
 }
 
-Result<bool> TailWriter::prove(etcd::Client& member) {
+Result<bool> TailWriter::prove(etcd::Client& member, const std::filesystem::path& data) {
     if (unread_) {
         unread_->log.append(log_);
         log_ = std::move(unread_->log);
         unread_.reset();
     }
-    const auto answer = member.hash(reached_, proof_deadline);
-    const auto* reported = std::get_if<ContentHash>(&answer);
-    if (reported == nullptr) return false;
-    const auto own = log_.hash(reached_, reported->compact_revision);
-    if (!own) return false;
-    if (*own != reported->hash)
+    const auto proof = backup::prove(member, data, log_, reached_);
+    if (!proof)
         return refused("the backup's hash does not match the member's at revision " +
                            std::to_string(reached_.value),
                        snapshot_.name);
-    log_.forget(reached_, reported->compact_revision);
-    return true;
+    if (*proof) log_.forget(reached_, (*proof)->compacted);
+    return proof->has_value();
 }
 
 // A lookup that finds no root makes the piece urgent, so there is at most one of those for a piece.

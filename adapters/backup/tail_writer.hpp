@@ -87,8 +87,9 @@ class TailWriter {
                            Span during);
 
     // Compares the snapshot and all changes after it with the member's own hash. False: it gave
-    // none. Refused: they differ. Only after read_back() has returned true.
-    Result<bool> prove(etcd::Client& member);
+    // none. Refused: they differ. Only after read_back() has returned true. `data`: as for
+    // backup::prove().
+    Result<bool> prove(etcd::Client& member, const std::filesystem::path& data = {});
 
   private:
     static constexpr std::size_t pending_max = 4 << 20;  // bytes

@@ -57,7 +57,7 @@ constexpr Key keys[] = {
     {"desired_wait",         &Choices::desired_wait,        none, "how long a stopping agent waits for the desired replica count before it treats the stop as a restart"},
     {"control_plane_grace",  &Choices::control_plane_grace, none, "time between SIGTERM and SIGKILL for the control plane"},
     {"damaged_after",        &Policy::damaged_after,        none, "how long etcd must exit in the same way at every start, while the other members serve, before its data is replaced; 0s never does"},
-    {"compaction",           &Policy::compacts,             none, "on: Quorate compacts history that nears the quota, unless kube-apiserver or etcd compacts it; off: only after a NOSPACE alarm"},
+    {"compaction",           &Policy::compacts,             none, "on: Quorate compacts history that nears the quota, later if kube-apiserver or etcd should; off: only after a NOSPACE alarm"},
     {"defragment_after",     &Policy::defragment_after,     none, "how long much of a member's database file must be unused before the member restarts to defragment it; 0s never does"},
     {"slowest_rate",         &Policy::slowest_rate,         none, "the least that a member is expected to send, copy or read of its database in a second; timeouts grow with the database at this rate"},
     {"peers_wait",           &Policy::peers_wait,           none, "how long an agent waits, before starting etcd, for other agents to report what they know about its volume; 0s skips the check"},

@@ -320,6 +320,14 @@ Result<DiskReport> examine_volume(const Volume& volume) {
 
 }  // namespace
 
+Result<DiskReport> examine_log(const fs::path& data_directory, const fs::path& wal) {
+    const WalFacts facts = QUORATE_TRY(read_wal(wal));
+    DiskReport report;
+    fill_from_wal(facts, QUORATE_TRY(find_start(data_directory / "member" / "snap", facts)),
+                  report);
+    return report;
+}
+
 Result<bool> db_in_use(const fs::path& data_directory) {
     const fs::path path = paths_of(data_directory).db;
     if (!present(path)) return false;

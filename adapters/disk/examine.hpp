@@ -12,6 +12,10 @@ namespace quorate::disk {
 Result<void> examine_etcd(const std::filesystem::path& data_directory, DiskReport& report,
                           const std::filesystem::path& wal = {});
 
+// Only the positions of the log, also while etcd runs. Refused: it is damaged.
+Result<DiskReport> examine_log(const std::filesystem::path& data_directory,
+                               const std::filesystem::path& wal);
+
 // Whether a process holds bbolt's lock on the db. False when there is no db.
 Result<bool> db_in_use(const std::filesystem::path& data_directory);
 

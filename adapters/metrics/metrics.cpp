@@ -55,6 +55,9 @@ struct Metrics::Families {
         "time since the last report from another agent, if the cluster should have other replicas");
     prometheus::Gauge& quota_used = gauge(
         "quorate_quota_used_ratio", "share of the quota that live data and history take together");
+    prometheus::Gauge& live =
+        gauge("quorate_live_data_bytes",
+              "size of the keys and values without history; NaN: not measured");
     prometheus::Gauge& full_in =
         gauge("quorate_database_full_in_seconds",
               "time until live data reaches the quota or fills the disk; +Inf: no such trend");
@@ -166,7 +169,11 @@ void Metrics::state_is(const State& state) {
     families_->stop_deferred.Set(facts.stop_is_deferred ? 1 : 0);
     families_->desired.Set(facts.desired ? facts.desired->replicas : 0);
     families_->event.Set(static_cast<double>(state.seq.value));
-    if (const ProbeFact* own = facts.probes.find(facts.settings.self); own && own->status.answers)
+    const ProbeFact* own = facts.probes.find(facts.settings.self);
+    const auto live = own && own->status.storage ? own->status.storage->live : std::nullopt;
+    families_->live.Set(live ? static_cast<double>(live->value)
+                             : std::numeric_limits<double>::quiet_NaN());
+    if (own && own->status.answers)
         families_->quota_used.Set(static_cast<double>(own->status.db_size_in_use.value) /
                                   static_cast<double>(quota_of(facts.settings).value));
     const auto forecast = space_forecast(state);

@@ -106,6 +106,11 @@ Result<void> Client::drain(MemberId member, Span deadline) {
     return {};
 }
 
+Result<HashProgress> Client::hash(const HashRequest& request, Span deadline) {
+    QUORATE_TRY(wire_->look_at_files());
+    return hash_progress_in(QUORATE_TRY(wire_->post(hash_path, to_wire(request), deadline)).body);
+}
+
 Result<void> Client::reach(Span deadline) {
     QUORATE_TRY(wire_->look_at_files());
     QUORATE_TRY(wire_->fetch("/", "", deadline));

@@ -7,6 +7,7 @@
 #include "adapters/base/result.hpp"
 #include "adapters/peer/address.hpp"
 #include "adapters/peer/files.hpp"
+#include "adapters/peer/hashing.hpp"
 #include "adapters/peer/signed_report.hpp"
 #include "core/base/instant.hpp"
 
@@ -28,6 +29,9 @@ class Client {
     // Asks the other agent to send the clients of its member elsewhere, because that member is
     // about to be removed by a scale-down. Returns when their requests have ended.
     Result<void> drain(MemberId member, Span deadline);
+
+    // Also refused by an agent of a release that hashes no file.
+    Result<HashProgress> hash(const HashRequest& request, Span deadline);
 
     // Whether both ends trust each other; reports nothing. Fails as exchange() does.
     Result<void> reach(Span deadline);

@@ -45,6 +45,7 @@ struct Server::Running {
         if (call.path == drain_path)
             return handlers.drain(call.body) ? http::Page{200, "drained"}
                                              : http::Page{409, "the member was not drained"};
+        if (call.path == hash_path) return hash(call);
         const auto signed_report = call.path == report_path ? from_wire(call.body) : std::nullopt;
         if (!signed_report) return {400, "the request is not an agent report"};
         // In this order: the answer contains only what was known before this report.
@@ -61,6 +62,14 @@ struct Server::Running {
                 to_wire({self, signed_report->from, std::move(*own), verdict.session,
                          signed_report->report.sequence, verdict.taken}),
                 "application/x-protobuf"};
+    }
+
+    http::Page hash(const http::Call& call) const {
+        const auto request = hash_request_in(call.body);
+        if (!request) return {400, request.error().what};
+        const auto from = agent_named(names_shown(call.tls));
+        if (!from) return {403, meaning_of(Doubt::stranger)};
+        return {200, to_wire(handlers.hash(*from, *request)), "application/x-protobuf"};
     }
 
     http::Page doubted(Doubt doubt, const SignedReport& signed_report,

@@ -17,6 +17,7 @@
 #include "adapters/base/result.hpp"
 #include "adapters/peer/address.hpp"
 #include "adapters/peer/files.hpp"
+#include "adapters/peer/hashing.hpp"
 #include "adapters/peer/signed_report.hpp"
 
 namespace quorate::peer {
@@ -32,6 +33,9 @@ struct Handlers {
     std::function<void(Doubt doubt, std::string what)> doubted = [](Doubt, const std::string&) {};
     // Client::drain(). `member` is as the other agent sent it. True: the member has no clients now.
     std::function<bool(std::string_view member)> drain = [](std::string_view) { return false; };
+    // Client::hash(). Must not wait.
+    std::function<HashProgress(Ordinal from, const HashRequest&)> hash =
+        [](Ordinal, const HashRequest&) { return ContentHash{}; };
 };
 
 class Server {

@@ -60,6 +60,44 @@ std::optional<SignedReport> from_wire(std::string_view bytes) {
                         message.session(), message.answers(), message.taken()};
 }
 
+std::string to_wire(const HashRequest& request) {
+    v1::HashRequest message;
+    message.set_id(request.id);
+    message.set_member_id(request.member.value);
+    message.set_revision(request.revision.value);
+    return message.SerializeAsString();
+}
+
+std::string to_wire(const HashProgress& progress) {
+    const ContentHash hash = progress.value_or(ContentHash{});
+    v1::HashProgress message;
+    message.set_has_ended(progress.has_value());
+    message.set_answered(hash.answered);
+    message.set_revision(hash.revision.value);
+    message.set_compact_revision(hash.compact_revision.value);
+    message.set_hash(hash.hash);
+    return message.SerializeAsString();
+}
+
+Result<HashRequest> hash_request_in(std::string_view bytes) {
+    v1::HashRequest message;
+    if (!message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
+        return refused("the request is not one for a hash", "");
+    return HashRequest{message.id(), {message.member_id()}, {message.revision()}};
+}
+
+Result<HashProgress> hash_progress_in(std::string_view bytes) {
+    v1::HashProgress message;
+    if (!message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
+        return refused("the response is not a hash", "");
+    if (!message.has_ended()) return HashProgress();
+    return HashProgress(ContentHash{{},
+                                    message.answered(),
+                                    {message.revision()},
+                                    {message.compact_revision()},
+                                    message.hash()});
+}
+
 static Result<Pem> read(const Files& files, End end) {
     auto ca = QUORATE_TRY(read_pem(files.ca));
     auto cert = QUORATE_TRY(read_pem(files.cert));

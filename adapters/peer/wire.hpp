@@ -11,6 +11,7 @@
 #include "adapters/base/file_stamps.hpp"
 #include "adapters/base/result.hpp"
 #include "adapters/peer/files.hpp"
+#include "adapters/peer/hashing.hpp"
 #include "adapters/peer/signed_report.hpp"
 #include "adapters/peer/trust.hpp"
 
@@ -23,6 +24,13 @@ inline constexpr std::size_t report_size_max = 64 << 10;
 inline constexpr std::string_view report_path = "/report";
 // Asks an agent to drain its member, which is about to be removed. The body is hex(member id).
 inline constexpr std::string_view drain_path = "/drain";
+inline constexpr std::string_view hash_path = "/hash";
+
+std::string to_wire(const HashRequest& request);
+std::string to_wire(const HashProgress& progress);
+// Refused: the bytes are no such message.
+Result<HashRequest> hash_request_in(std::string_view bytes);
+Result<HashProgress> hash_progress_in(std::string_view bytes);
 
 std::string to_wire(const SignedReport& signed_report);
 // nullopt: the bytes hold no report, or one with impossible values.

@@ -9,6 +9,8 @@
 
 #include "adapters/base/files.hpp"
 #include "adapters/base/utc_stamp.hpp"
+#include "adapters/disk/examine.hpp"
+#include "adapters/disk/separate_wal.hpp"
 #include "adapters/pki/clients.hpp"
 #include "adapters/pki/pki.hpp"
 #include "adapters/process/log_file.hpp"
@@ -146,6 +148,12 @@ Result<Certificates::Answer> Answerer::answer(const Certificates&) const {
         found.certificates.push_back({one.file, one.purpose, one.subject, one.fingerprint,
                                       one.signed_by, utc_text(one.end)});
     return found;
+}
+
+Result<Replay::Answer> Answerer::answer(const Replay&) const {
+    const DiskReport log = QUORATE_TRY(
+        disk::examine_log(files_.volume.root / "etcd", disk::running_wal_of(files_.volume)));
+    return ReplayedLog{log.snapshot_index, log.v2_request};
 }
 
 Result<RenewCertificates::Answer> Answerer::answer(const RenewCertificates&) const {

@@ -51,6 +51,7 @@ class Answerer final : public Line {
     Result<SalvagedBytes::Answer> answer(const SalvagedBytes& asked) const;
     Result<Certificates::Answer> answer(const Certificates& asked) const;
     Result<RenewCertificates::Answer> answer(const RenewCertificates& asked) const;
+    Result<Replay::Answer> answer(const Replay& asked) const;
 
     Result<agent::SurveyedVolume> volume_for(const Survey& asked, const Scratch& copies) const;
 

@@ -34,6 +34,14 @@ struct JsonFields<questions::MemberService> {
 };
 
 template <>
+struct JsonFields<questions::ReplayedLog> {
+    static void of(auto& field, auto& x) {
+        field("snapshot", x.snapshot);
+        field("v2_request", x.v2_request);
+    }
+};
+
+template <>
 struct JsonFields<questions::EtcdLog> {
     static void of(auto& field, auto& x) { field("lines", x.lines); }
 };

@@ -159,9 +159,21 @@ struct RenewCertificates {
     using Answer = std::vector<std::string>;
 };
 
+struct ReplayedLog {
+    LogIndex snapshot;    // a start replays the entries after it
+    LogIndex v2_request;  // DiskReport::v2_request
+};
+
+// What a start of the replica's etcd would replay now.
+struct Replay {
+    static constexpr const char* name = "replay";
+    static constexpr Span work = seconds(30);  // reads the whole log
+    using Answer = ReplayedLog;
+};
+
 using VolumeQuestion =
     std::variant<EtcdLog, Decisions, Journal, JournalRecords, SetAside, PurgeSetAside, Survey,
-                 Salvaged, SalvagedBytes, Certificates, RenewCertificates>;
+                 Salvaged, SalvagedBytes, Certificates, RenewCertificates, Replay>;
 
 // For the questions below, `work` is all the time that the agent gets. A failure is `unavailable`
 // if the agent has not got the question, and `unknown` if it may have: then it may take effect.

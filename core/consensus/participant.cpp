@@ -290,6 +290,7 @@ void Participant::propose_give_up(const GiveUpAcceptors& asked) {
     // The lost acceptors were a majority, and may have gone on without the others (S4, S7).
     if (auto& record = next.state.record) {
         mark_as_copy(*record);
+        if (record->is_from_copy) record->given_up = asked.lost;
         ++record->revision.value;  // so that no write in flight takes the mark away
     }
     next.former.clear();

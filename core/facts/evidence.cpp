@@ -235,8 +235,8 @@ HashVerdict compared_with_leader(const ContentCompared& compared, Ordinal learne
 }
 
 // The hashes include every revision that the leader had when the comparison began. That spares a
-// large database a second comparison, during which the leader would apply no write.
-// The probes may name no leader now, because it answered none while it hashed.
+// large database a second comparison.
+// The probes may name no leader now: one that had to hash its own content answered none meanwhile.
 bool covers_the_leader(const Facts& facts, Ordinal learner) {
     if (time_for_data(facts) == Span{}) return false;
     const auto leader = leader_of(facts);
@@ -246,8 +246,8 @@ bool covers_the_leader(const Facts& facts, Ordinal learner) {
     });
 }
 
-// Large members answer no probe while they hash. The promotion must wait for their next answers,
-// and another comparison would silence them again.
+// A large member that has to hash its own content answers no probe meanwhile. The promotion must
+// wait for their next answers, and another comparison would silence them again.
 Span comparison_lasts(const Facts& facts) {
     const Policy& policy = facts.settings.policy;
     return policy.probe_period +

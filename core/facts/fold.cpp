@@ -37,7 +37,7 @@ void begin_life(State& state, const AgentStarted& started) {
     // The memory of other agents stays known, whichever of them runs now.
     fresh.facts.peers = std::move(state.facts.peers);
     fresh.facts.record_before = newest_record(state.facts);
-    fresh.facts.space.former_floors = std::move(state.facts.space.former_floors);
+    fresh.facts.space.live_sizes = std::move(state.facts.space.live_sizes);
     fresh.facts.space.defragments_at_start = state.restart.defragments && !started.running;
     fresh.facts.space.was_defragmented = state.restart.defragments;
     fresh.facts.found_etcd = started.running;

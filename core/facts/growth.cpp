@@ -22,9 +22,15 @@ MemberStatus without_growth(MemberStatus status) {
 bool is_news(const MemberStatus& posted, const MemberStatus& status, Bytes quota) {
     if (without_growth(posted) != without_growth(status)) return true;
     if (!status.storage) return false;
-    const auto [less, more] = std::minmax(posted.db_size_in_use, status.db_size_in_use);
+    // Under this alarm only deletions raise the revision, and a repair may be waiting for them.
+    if (status.alarm_nospace && status.revision != posted.revision) return true;
+    const auto are_apart = [&](Bytes one, Bytes other) {
+        return std::max(one, other).value - std::min(one, other).value > quota.value / 64;
+    };
     return !posted.storage || posted.storage->compacted != status.storage->compacted ||
-           more.value - less.value > quota.value / 64;
+           are_apart(posted.db_size_in_use, status.db_size_in_use) ||
+           are_apart(posted.storage->live.value_or(Bytes{}),
+                     status.storage->live.value_or(Bytes{}));
 }
 
 // If a comparison finds the same doubt again, the agent reports it at once. Another agent may have

@@ -18,14 +18,14 @@ Bytes growth_since(const State& state, const ProbeFact& before, const MemberStat
     return {std::max(added, state.facts.space.growth.value / 2) / periods};
 }
 
-// Floors that are close in time and in size would show noise.
-void keep_floor(Facts& facts, const SizeFloor& floor) {
-    std::vector<SizeFloor>& floors = facts.space.former_floors;
-    if (!floors.empty() && floor.compacted_at < floors.back().compacted_at + hours(1) &&
-        floor.in_use.value < floors.back().in_use.value + quota_of(facts.settings).value / 20)
+// Samples that are close in time and in size would show noise.
+void keep_live_size(Facts& facts, const SizeSample& live) {
+    std::vector<SizeSample>& kept = facts.space.live_sizes;
+    if (!kept.empty() && live.at < kept.back().at + hours(1) &&
+        live.size.value < kept.back().size.value + quota_of(facts.settings).value / 20)
         return;
-    if (floors.size() >= former_floors_max) floors.erase(floors.begin());
-    floors.push_back(floor);
+    if (kept.size() >= live_sizes_max) kept.erase(kept.begin());
+    kept.push_back(live);
 }
 
 Span time_for(const Policy& policy, Bytes size) {
@@ -47,13 +47,12 @@ void note_sizes(State& state, const ProbeFact& before, const MemberStatus& now) 
     if (!now.storage) return;
     SpaceFacts& space = state.facts.space;
     space.growth = growth_since(state, before, now);
-    if (space.compacted && *space.compacted != now.storage->compacted) {
-        if (space.floor) keep_floor(state.facts, *space.floor);
-        space.floor = SizeFloor{state.now, now.db_size_in_use};
-    }
+    if (now.storage->live) keep_live_size(state.facts, {state.now, *now.storage->live});
+    if (space.compacted && *space.compacted != now.storage->compacted)
+        space.floor = SizeSample{state.now, now.db_size_in_use};
     space.compacted = now.storage->compacted;
     // etcd reports the pages that a compaction has freed only after later writes.
-    if (space.floor) space.floor->in_use = std::min(space.floor->in_use, now.db_size_in_use);
+    if (space.floor) space.floor->size = std::min(space.floor->size, now.db_size_in_use);
     if (!is_wasteful(now, state.facts.settings)) {
         space.wasteful_since.reset();
         space.was_defragmented = false;

@@ -8,8 +8,9 @@
 
 namespace quorate {
 
-// A forecast needs so many former floors. With fewer, one large write would look like a trend.
-inline constexpr std::size_t former_floors_max = 2;
+// A forecast needs so many sizes of the live data. With fewer, one large write would look like a
+// trend.
+inline constexpr std::size_t live_sizes_max = 3;
 
 // At least 40 % of the member's file, and a tenth of the quota, are free pages.
 bool is_wasteful(const MemberStatus& status, const Settings& settings);
@@ -30,8 +31,13 @@ Span time_for_data(const Facts& facts);
 // How long a learner may show no progress. It shows none while it receives and opens a snapshot.
 Span learner_limit(const Facts& facts);
 
-// A member applies no write while it hashes its database (docs/etcd-facts.md#content-hashes). So
-// members that show no sign of a difference are compared less often the larger they are.
+// A member applies no write while it hashes its database (docs/etcd-facts.md#content-hashes). Up to
+// this size that takes no longer than a write does. A larger file is hashed by the member's agent,
+// and by etcd only if the agent cannot.
+inline constexpr Bytes etcd_hashes_up_to{8 << 20};
+
+// A hash reads the whole database. So members that show no sign of a difference are compared less
+// often the larger they are.
 Span comparison_period(const Policy& policy, Bytes file);
 // The command for these replicas, with time for all of their hashes.
 CompareContent comparison_of(const Facts& facts, std::vector<Ordinal> replicas);

@@ -9,6 +9,7 @@
 #include "core/lifecycles/table.hpp"
 #include "core/rules/backup/witness.hpp"
 #include "core/rules/intent.hpp"
+#include "core/rules/quorum.hpp"
 #include "core/rules/readiness.hpp"
 #include "core/rules/record_edits.hpp"
 
@@ -54,8 +55,19 @@ bool quorum_is_back(const State& state) { return !quorum_is_lost(state); }
 bool rebuild_is_ordered(const State& state) { return state.facts.record->rebuild.has_value(); }
 bool order_is_gone(const State& state) { return !rebuild_is_ordered(state); }
 bool retry_is_due(const State& state) { return state.now >= state.cluster.retry_at; }
+// Each member has written how far it reaches, has lost its volume, or was given up. And the first
+// kind is no majority, which might yet form a quorum by itself.
+bool no_survivor_is_awaited(const Facts& facts) {
+    const auto plan = plan_recovery(*facts.record);
+    const auto was_given_up = [&](Ordinal replica) { return is_given_up(facts, replica); };
+    const MemberList* list = newest_list(facts);
+    if (list == nullptr || list->cluster_id != facts.record->cluster_id) return false;
+    return plan && std::ranges::all_of(plan->silent, was_given_up) &&
+           plan->survivors.size() < quorum(voters_of(*list).size());
+}
 bool survivors_had_time(const State& state) {
-    return state.now >= state.cluster.since + state.facts.settings.policy.survivors_wait;
+    return no_survivor_is_awaited(state.facts) ||
+           state.now >= state.cluster.since + state.facts.settings.policy.survivors_wait;
 }
 bool survivors_may_return(const State& state) { return !survivors_had_time(state); }
 

@@ -212,7 +212,7 @@ constexpr Rule<SpaceState> rules[] = {
     {B01,  enough,        space_runs_out,               begin,            wanting,       "etcd refuses writes because it is out of space"},
     {B21,  enough,        earlier_revision_may_be_safe, compact_earlier,  enough,        "a compaction at this revision could lose keys that it deleted and put again; compacts one revision earlier"},
     {wait, enough,        search_has_just_failed},
-    {B20,  enough,        history_threatens,            compact_oldest,   enough,        "the database nears its quota, and no client compacts; compacts the oldest history"},
+    {B20,  enough,        history_threatens,            compact_oldest,   enough,        "the database nears its quota, and no client compacts enough; compacts the oldest history"},
     {B11,  wanting,       alarm_is_gone,                begin,            enough,        "the alarm has cleared"},
     {B02,  wanting,       may_compact,                  compact,          compacting,    "compacts the history; the first pass keeps the newest revisions"},
     {B12,  compacting,    alarm_is_gone,                begin,            enough,        "the alarm has cleared"},

@@ -36,6 +36,9 @@ struct StorageStatus {
     // The continuous backup has read the changes up to here; 0: unknown. Absent: it is off.
     std::optional<Revision> backed_up = {};
     std::optional<Bytes> disk_free = {};  // absent: not measured yet
+    // The newest record of each key that exists, without etcd's pages around them. Absent: not
+    // measured yet.
+    std::optional<Bytes> live = {};
     bool operator==(const StorageStatus&) const = default;
 };
 

@@ -102,19 +102,21 @@ struct RepeatedExit {
     bool operator==(const RepeatedExit&) const = default;
 };
 
-// The least that the database has used since a compaction: live data, and the history that is kept.
-struct SizeFloor {
-    Instant compacted_at;
-    Bytes in_use;
-    bool operator==(const SizeFloor&) const = default;
+struct SizeSample {
+    Instant at;
+    Bytes size;
+    bool operator==(const SizeSample&) const = default;
 };
 
 // How the database of this replica's member develops.
 struct SpaceFacts {
-    std::optional<Revision> compacted;     // as it was last seen
-    Bytes growth;                          // of the pages in use, lately, in one probe period
-    std::optional<SizeFloor> floor;        // absent: no compaction was seen
-    std::vector<SizeFloor> former_floors;  // a few, far apart, the oldest first; kept over lives
+    std::optional<Revision> compacted;  // as it was last seen
+    Bytes growth;                       // of the pages in use, lately, in one probe period
+    // The last compaction, and the fewest pages in use since: live data, and the history that was
+    // kept. Absent: no compaction was seen.
+    std::optional<SizeSample> floor;
+    // Of StorageStatus::live: a few, far apart, the oldest first; kept over lives.
+    std::vector<SizeSample> live_sizes;
     std::optional<Instant> wasteful_since;
     bool defragments_at_start = false;  // the former life of this agent stopped etcd for that
     bool was_defragmented = false;      // or was meant to be, and has been wasteful ever since

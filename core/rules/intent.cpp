@@ -163,6 +163,20 @@ bool volume_saw_it_form(const Facts& facts) {
            facts.reach->commit.value > facts.record->founders.size();
 }
 
+// So many voters have lost their volumes, or were given up, that the others are no quorum. Waiting
+// would show no more.
+bool majority_is_known_lost(const Facts& facts) {
+    const MemberList* list = newest_list(facts);
+    if (list == nullptr || list->cluster_id != facts.record->cluster_id) return false;
+    const std::vector<MemberId> voters = voters_of(*list);
+    const auto lost = std::ranges::count_if(facts.record->replicas, [&](const auto& replica) {
+        const auto& [ordinal, entry] = replica;
+        return std::ranges::count(voters, entry.member_id) > 0 &&
+               (asks(entry) || is_given_up(facts, ordinal));
+    });
+    return lost > 0 && voters.size() < static_cast<std::size_t>(lost) + quorum(voters.size());
+}
+
 // Later epochs begin with restored or rebuilt data. In the first there is none until etcd writes
 // it.
 bool founding_data_may_be_damaged(const Facts& facts) {
@@ -346,8 +360,20 @@ bool quorum_is_lost(const State& state) {
     if (facts.record->stage == RecordStage::forming && founders_suffice(facts) &&
         !only_founder_waits && !volume_saw_it_form(facts) && !facts.record->is_from_copy)
         return false;
-    return facts.none_serves_since &&
-           state.now >= *facts.none_serves_since + facts.settings.policy.quorum_lost_after;
+    if (!facts.none_serves_since) return false;
+    const Policy& policy = facts.settings.policy;
+    // After two probe periods, every member has been asked since this agent started.
+    const Span wait = majority_is_known_lost(facts)
+                          ? std::min(policy.probe_period * 2, policy.quorum_lost_after)
+                          : policy.quorum_lost_after;
+    return state.now >= *facts.none_serves_since + wait;
+}
+
+bool is_given_up(const Facts& facts, Ordinal replica) {
+    if (std::ranges::count(facts.record->given_up, replica) == 0) return false;
+    const ReplicaEntry* entry = facts.record->replicas.find(replica);
+    const ProbeFact* probe = facts.probes.find(replica);
+    return (entry == nullptr || !entry->surviving) && probe != nullptr && !probe->status.answers;
 }
 
 std::optional<RecoveryPlan> recovery_plan(const State& state) {

@@ -55,7 +55,11 @@ Span silence_limit(const Facts& facts, Ordinal ordinal);
 bool keeps_its_vote(const State& state, const MemberState& member);
 
 // No member has served for longer than the limit, and the cluster was formed or can no longer form.
+// The limit is two probe periods when a majority has lost its volumes or was given up.
 bool quorum_is_lost(const State& state);
+
+// A person has declared this replica lost, and it has shown no sign of life since. Needs a record.
+bool is_given_up(const Facts& facts, Ordinal replica);
 
 // The plan for a rebuild that is ordered now; nullopt: no record, or no survivor in it.
 std::optional<RecoveryPlan> recovery_plan(const State& state);

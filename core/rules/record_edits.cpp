@@ -73,6 +73,7 @@ WriteRecord proposed(const State& state, ClusterRecord next) {
 
 void mark_as_copy(ClusterRecord& record) {
     record.is_from_copy = is_founded(record);
+    record.given_up.clear();  // they may have come back after the copy was made
     if (record.rebuild) record.rebuild->is_from_copy = true;
     if (is_founded(record) && has_running_restore(record)) {
         std::get<Restore>(record.operation->what).is_from_copy = true;
@@ -152,6 +153,7 @@ ClusterRecord with_announced(const Facts& facts, Nonce next) {
         if (announced || continues(facts, record)) entry.nonce = stamped;
     }
     entry.nonce_next = next;
+    std::erase(record.given_up, facts.settings.self);  // it is back
     if (!is_unadopted(entry.claim)) entry.claim = VolumeClaim::holding;
     return record;
 }
@@ -184,6 +186,7 @@ ClusterRecord with_own_state(const State& state) {
     if (status->serves) {
         record.rebuild.reset();
         record.is_from_copy = false;
+        record.given_up.clear();
         // A final mark of a member that runs is from an old copy of the record.
         entry.high_water_final = false;
     }
@@ -340,6 +343,7 @@ ClusterRecord with_new_epoch(const Facts& facts) {
     record.rebuild.reset();
     record.turn.reset();
     record.is_from_copy = false;
+    record.given_up.clear();
     if (has_running_restore(record))
         fail_restore(record, "the cluster was rebuilt in the meantime");
     record.epoch = next_epoch(record);

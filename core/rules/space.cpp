@@ -20,10 +20,14 @@ bool all_below(const Facts& facts, SizeOf size_of) {
 }
 
 // In percent of the quota.
-constexpr std::int64_t compacts_from = 60;
+struct CompactionLimits {
+    std::int64_t compacts_from;
+    std::int64_t would_keep_all_at;
+};
+constexpr CompactionLimits as_only_compactor{60, 50};
+constexpr CompactionLimits after_another_compactor{80, 75};
 constexpr std::int64_t overtakes_backup_from = 85;
 constexpr std::int64_t keeps_nothing_from = 90;
-constexpr std::int64_t would_keep_all_at = 50;
 
 // nullptr: it does not serve, or its storage could not be read.
 const MemberStatus* own_serving_member(const Facts& facts) {
@@ -44,20 +48,11 @@ bool another_is_wasteful(const Facts& facts) {
 }
 
 // In bytes a day; 0: it has not grown.
-std::uint64_t daily_growth(const SizeFloor& from, const SizeFloor& to) {
-    if (to.in_use <= from.in_use) return 0;
-    const std::int64_t took = (to.compacted_at - from.compacted_at).us / 1'000'000;
-    return (to.in_use.value - from.in_use.value) * 86'400 /
+std::uint64_t daily_growth(const SizeSample& from, const SizeSample& to) {
+    if (to.size <= from.size) return 0;
+    const std::int64_t took = (to.at - from.at).us / 1'000'000;
+    return (to.size.value - from.size.value) * 86'400 /
            static_cast<std::uint64_t>(std::max<std::int64_t>(1, took));
-}
-
-// Quorate's own compactions keep history up to the size at which they begin, and how much varies.
-// The file shows whether the database was ever large enough for one.
-bool may_be_kept_history(const Facts& facts, const MemberStatus& own, Bytes left_by_compaction) {
-    const std::uint64_t percent = quota_of(facts.settings).value / 100;
-    return compactor_of(facts) == Compactor::quorate &&
-           own.db_size.value >= percent * would_keep_all_at &&
-           left_by_compaction.value < percent * compacts_from;
 }
 
 }  // namespace
@@ -102,16 +97,20 @@ Compactor compactor_of(const Facts& facts) {
 }
 
 std::optional<Revision> revision_to_compact(const Facts& facts) {
-    if (compactor_of(facts) != Compactor::quorate || is_adopting(facts.record)) return std::nullopt;
+    if (!facts.settings.policy.compacts || own_serving_member(facts) == nullptr ||
+        is_adopting(facts.record))
+        return std::nullopt;
     const MemberStatus& own = *own_serving_member(facts);
+    const auto [compacts_from, would_keep_all_at] =
+        compactor_of(facts) == Compactor::quorate ? as_only_compactor : after_another_compactor;
     const std::uint64_t quota = quota_of(facts.settings).value;
     const std::uint64_t expected = own.db_size_in_use.value + 2 * facts.space.growth.value;
     const auto percent = static_cast<std::int64_t>(std::min(expected, quota) /
                                                    std::max<std::uint64_t>(1, quota / 100));
     if (percent < compacts_from) return std::nullopt;
     if (const auto& floor = facts.space.floor) {
-        const std::uint64_t room = quota - std::min(quota, floor->in_use.value);
-        if (expected <= floor->in_use.value + room / 4) return std::nullopt;
+        const std::uint64_t room = quota - std::min(quota, floor->size.value);
+        if (expected <= floor->size.value + room / 4) return std::nullopt;
     }
     // The newest revision stays, because equal members give different hashes of the revision of a
     // compaction (docs/etcd-facts.md#content-hashes).
@@ -155,18 +154,16 @@ bool start_defragments(const Facts& facts) {
 
 std::optional<SpaceForecast> space_forecast(const State& state) {
     const Facts& facts = state.facts;
-    const std::vector<SizeFloor>& floors = facts.space.former_floors;
+    const std::vector<SizeSample>& kept = facts.space.live_sizes;
     const MemberStatus* own = own_serving_member(facts);
-    if (own == nullptr || own->alarm_nospace || floors.size() < former_floors_max)
+    if (own == nullptr || own->alarm_nospace || !own->storage->live || kept.size() < live_sizes_max)
         return std::nullopt;
-    // The size includes new history, so it bounds the growth since the last floor.
+    const Bytes live = *own->storage->live;
+    // The newest sample may be a moment old, which is too short for a rate.
     const std::uint64_t per_day =
-        std::min(daily_growth(floors.front(), floors.back()),
-                 daily_growth(floors.back(), {state.now, own->db_size_in_use}));
-    const Bytes live = facts.space.floor ? facts.space.floor->in_use : own->db_size_in_use;
-    if (per_day == 0 || live < floors.back().in_use) return std::nullopt;
+        std::min(daily_growth(kept[0], kept[1]), daily_growth(kept[1], {state.now, live}));
+    if (per_day == 0) return std::nullopt;
     const std::uint64_t quota = quota_of(facts.settings).value;
-    if (may_be_kept_history(facts, *own, live)) return std::nullopt;
     const auto& free = own->storage->disk_free;
     const std::uint64_t limit = free ? std::min(quota, own->db_size.value + free->value) : quota;
     const std::uint64_t room = limit - std::min(limit, live.value);

@@ -29,6 +29,8 @@ Compactor compactor_of(const Facts& facts);
 // drops the oldest quarter of the revisions then, more as the database gets fuller, and all at
 // 90 %. Where live data keeps the size high, a quarter of the remaining room is used up between two
 // compactions. Below 85 % it drops no change that the continuous backup has yet to read.
+//
+// Where kube-apiserver or etcd should compact, it begins at 80 %, with a third of the revisions.
 std::optional<Revision> revision_to_compact(const Facts& facts);
 
 // This replica's member has been wasteful for `defragment_after`, and a restart that defragments it
@@ -46,7 +48,7 @@ struct SpaceForecast {
     bool is_disk = false;  // the disk fills before the quota is reached
     bool operator==(const SpaceForecast&) const = default;
 };
-// nullopt: live data does not grow, or too few compactions were seen to tell it from history.
+// nullopt: live data does not grow, or it has not been measured for long enough.
 std::optional<SpaceForecast> space_forecast(const State& state);
 
 }  // namespace quorate

@@ -182,7 +182,7 @@ bool old_epoch_is_silent(const Facts& facts) {
 }
 // The other replicas had time to object. Those that wrote how far they reach may have formed a
 // quorum since, and those that wrote nothing may never have stopped. A quorum that serves takes the
-// order back, which needs time (S3).
+// order back, which needs time (S3). A replica that a person has given up is not waited for.
 bool others_had_time(const State& state) {
     const Facts& facts = state.facts;
     const Instant since = std::max(facts.rebuild_seen_at, facts.slept_at);
@@ -191,7 +191,8 @@ bool others_had_time(const State& state) {
     return std::none_of(replicas.begin(), replicas.end(), [&](const auto& other) {
         const ReplicaEntry& entry = other.second;
         return other.first != facts.settings.self && entry.claim == VolumeClaim::holding &&
-               !(entry.high_water_final && !entry.surviving);
+               !(entry.high_water_final && !entry.surviving) &&
+               !(is_given_up(facts, other.first) && state.now >= awake_since(facts));
     });
 }
 bool rebuild_is_due(const State& state) {

@@ -79,6 +79,8 @@ Span time_allowed(const CommandBody& body, const Settings& settings) {
         std::holds_alternative<RepairMembers>(body))
         return policy.command_deadline * 30 * scale;
     if (std::holds_alternative<StopEtcd>(body)) return policy.stop_grace * 2;
+    // Before a start, the db is compared with the other members.
+    if (std::holds_alternative<StampVolume>(body)) return policy.command_deadline * scale;
     if (std::holds_alternative<ExamineDisk>(body)) return policy.command_deadline * 6 * scale;
     return policy.command_deadline;
 }

@@ -104,6 +104,11 @@ std::string to_json(const ClusterRecord& record) {
     const auto status = google::protobuf::util::BinaryToJsonString(
         names(), kDocument, encode_as(readable(record)), &text, options);
     QUORATE_REQUIRE(status.ok());
+    // An earlier release refuses a field that it does not know, and runs beside this one during an
+    // upgrade. No string has a raw line break, so only the field itself can match.
+    constexpr std::string_view unused = ",\n \"given_up\": []";
+    if (const std::size_t at = text.find(unused); at != std::string::npos)
+        text.erase(at, unused.size());
     return text;
 }
 

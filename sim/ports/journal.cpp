@@ -5,7 +5,7 @@
 namespace quorate::sim {
 
 void keep_newest(Journal& journal, const State& state) {
-    journal.former_floors = state.facts.space.former_floors;
+    journal.live_sizes = state.facts.space.live_sizes;
     journal.defragments = state.restart.defragments;
     // Two records can have the same revision: one was lost, and another agent wrote it anew.
     const auto& newest = newest_record(state.facts);
@@ -20,7 +20,7 @@ State VolumeJournal::folded() const {
     state.facts.peers = kept_.peers;
     state.facts.settings = kept_.settings;
     state.facts.record_before = kept_.newest;
-    state.facts.space.former_floors = kept_.former_floors;
+    state.facts.space.live_sizes = kept_.live_sizes;
     state.restart.defragments = kept_.defragments;
     state.last_command = kept_.folded.last_command;
     for (auto record = kept_.records.rbegin(); record != kept_.records.rend(); ++record) {

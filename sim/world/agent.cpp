@@ -360,7 +360,8 @@ const MemberStatus& Agent::own_status() const {
 StorageStatus Agent::storage() const {
     const auto compacted = static_cast<std::int64_t>(world_.cluster.process(self_).compacted);
     return {.compacted = Revision{compacted},
-            .disk_free = Bytes{world_.cluster.medium(self_).full ? 0 : 1ULL << 40}};
+            .disk_free = Bytes{world_.cluster.medium(self_).full ? 0 : 1ULL << 40},
+            .live = Bytes{world_.cluster.process(self_).stored_mib << 20}};
 }
 
 void Agent::look_at_former_data() {

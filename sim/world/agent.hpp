@@ -146,6 +146,7 @@ class Agent final : private PartOfWorld,
         bool answer_lost = false;
         bool begun = false;  // carried out; only the answer is still to come
         bool free = true;
+        CommandResult result = Nothing{};  // of a command that has begun
     };
     // A report from another agent that is on its way to this one.
     struct ReportInTransit {
@@ -228,6 +229,7 @@ class Agent final : private PartOfWorld,
     std::optional<Reach> reach_so_far() const;
 
     ContentCompared compare(const std::vector<Ordinal>& replicas) const;
+    Span begin_hashing(const ContentCompared& compared);
 
     const MemberStatus& own_status() const;
     bool fenced(Fence fence) const;

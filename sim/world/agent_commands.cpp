@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/facts/sizes.hpp"
 #include "core/rules/needs.hpp"
 #include "sim/ports/volume.hpp"
 #include "sim/world/agent.hpp"
@@ -271,6 +272,26 @@ ContentCompared Agent::compare(const std::vector<Ordinal>& replicas) const {
     return compared;
 }
 
+// How long the hashes take. A large member stalls, unless its agent hashes the file for it
+// [adapters/agent/comparison.cpp].
+Span Agent::begin_hashing(const ContentCompared& compared) {
+    constexpr std::int64_t mib_a_second = 500;  // docs/etcd-facts.md#content-hashes
+    Span longest;
+    for (const auto& [ordinal, hash] : compared.hashes) {
+        const auto o = static_cast<std::uint8_t>(ordinal.value);
+        if (!hash.answered) continue;
+        const std::uint64_t mib = world_.cluster.status(o).db_size.value >> 20;
+        if (Bytes{mib << 20} <= etcd_hashes_up_to) continue;
+        const Span takes = milliseconds(static_cast<std::int64_t>(mib) * 1000 / mib_a_second);
+        longest = std::max(longest, takes);
+        const Agent& beside = *world_.agents[o];
+        // In a quarter of the lives no agent can read a file, as with an earlier release.
+        if (!beside.alive() || beside.frozen() || world_.config.seed % 4 == 3)
+            world_.cluster.stall(o, takes);
+    }
+    return longest;
+}
+
 // Carries out one command now. Requests that need a quorum are answered later, through World.
 struct Agent::Execute {
     Agent& agent;
@@ -401,7 +422,14 @@ struct Agent::Execute {
         world.faults.felt(Fault::backup_away);
         agent.answer_after(waiting, hours(1));
     }
-    void operator()(const CompareContent& body) const { done(agent.compare(body.replicas)); }
+    void operator()(const CompareContent& body) const {
+        ContentCompared compared = agent.compare(body.replicas);
+        const Span takes = agent.begin_hashing(compared);
+        if (takes == Span{}) return done(std::move(compared));
+        Waiting hashing = waiting;
+        hashing.result = std::move(compared);
+        agent.answer_after(hashing, takes);
+    }
     void operator()(const DisarmCorrupt& body) const {
         if (body.accused.empty()) return done();
         change(body.via, body.fence,
@@ -533,7 +561,15 @@ void Agent::execute(std::uint32_t slot) {
     const Waiting waiting = waiting_[slot];
     if (waiting.request_lost) return await_in_vain(slot);
     waiting_[slot].free = true;
-    if (waiting.begun) return answer(waiting, Done{});
+    if (waiting.begun) {
+        CommandResult result = waiting.result;
+        if (auto* compared = std::get_if<ContentCompared>(&result))
+            for (auto& [ordinal, hash] : compared->hashes)
+                if (const auto o = static_cast<std::uint8_t>(ordinal.value);
+                    !world_.network.connects(self_, o) || !world_.cluster.process(o).up())
+                    hash = {};
+        return answer(waiting, Done{}, std::move(result));
+    }
     if (ends_in_etcd(waiting.command.body) && now() >= waiting.command.deadline)
         return answer(waiting, Refused{Refusal::precondition, "the command's deadline has passed"});
     const Instant decided_at = waiting.command.deadline - world_.config.policy.command_deadline;

@@ -232,7 +232,7 @@ void Cluster::surround(std::uint8_t o, const Surroundings& by) {
     wake();
     const bool was_slow = surroundings_[o].applies != 0;
     surroundings_[o] = by;
-    if (by.defrag_takes == Span{} && at(o).busy) stop_defragmenting(o);
+    if (by.defrag_takes == Span{} && at(o).busy) end_stall(o);
     if (was_slow && by.applies == 0 && at(o).up()) apply(o);
 }
 
@@ -422,13 +422,18 @@ bool Cluster::defragment(std::uint8_t o) {
     const Span takes = surroundings_[o].defrag_takes;
     if (takes == Span{}) return true;
     watcher_.suffered(Fault::slow_defrag);
-    ++topology_;
-    p.busy = true;
-    p.busy_until = kernel_.now + takes;
+    stall(o, takes);
     return true;
 }
 
-void Cluster::stop_defragmenting(std::uint8_t o) {
+void Cluster::stall(std::uint8_t o, Span takes) {
+    Process& p = at(o);
+    ++topology_;
+    p.busy_until = std::max(p.busy ? p.busy_until : Instant{}, kernel_.now + takes);
+    p.busy = true;
+}
+
+void Cluster::end_stall(std::uint8_t o) {
     wake();
     ++topology_;
     at(o).busy = false;

@@ -96,7 +96,7 @@ struct Process {
     Instant corrupt_checked_at;
     Instant compact_checked_at;
 
-    Instant busy_until;  // it is defragmented until then
+    Instant busy_until;  // it is defragmented, or hashes its content, until then
     bool busy = false;
 
     bool up() const { return life == Life::up && !frozen; }
@@ -220,6 +220,8 @@ class Cluster : private Footing {
     // Beyond its quota a member refuses writes and raises the alarm for itself.
     std::optional<Refused> over_quota(std::uint8_t via, std::uint64_t mib);
     bool defragment(std::uint8_t ordinal);
+    // It answers and applies nothing for so long, or until an earlier such work has ended.
+    void stall(std::uint8_t ordinal, Span takes);
     // Changes bytes of a value on the disk: the member then answers something else than was
     // written.
     void change_content(std::uint8_t ordinal);
@@ -232,7 +234,7 @@ class Cluster : private Footing {
 
     // The truth, which no member or agent can see as a whole.
     bool serves(std::uint8_t ordinal) const;  // a linearizable read succeeds now
-    void stop_defragmenting(std::uint8_t ordinal);
+    void end_stall(std::uint8_t ordinal);
     void reset(std::uint8_t ordinal);                 // breaks all its connections now
     void read_through(std::uint8_t ordinal);          // a linearizable read through it is made now
     std::optional<std::uint8_t> able_leader() const;  // the first leader that can commit now

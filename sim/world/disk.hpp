@@ -133,7 +133,7 @@ struct Journal {
     Settings settings =
         {};  // these distinguish an absence of the agent from a silence of its peers
     std::optional<ClusterRecord> newest = {};
-    std::vector<SizeFloor> former_floors = {};
+    std::vector<SizeSample> live_sizes = {};
     bool defragments = false;  // RestartState::defragments
     State folded = {};         // the state before the first of `records`
     bool flipped = false;      // a bit is wrong: the next life sets the journal aside

@@ -6,6 +6,7 @@
 #include <sstream>
 #include <stdexcept>
 
+#include "adapters/http/client.hpp"
 #include "tests/e2e/support/control_plane.hpp"
 #include "tests/e2e/support/lifecycle.hpp"
 
@@ -109,16 +110,18 @@ TEST_F(Space, HistoryIsCompactedBeforeItFillsTheQuota) {
 }
 
 struct Forecast : Space {
+    double live_mib() {
+        const std::string name = "\nquorate_live_data_bytes ";
+        const std::string page =
+            http::get({Cluster::host(0), cluster().ports().pages, "/metrics"}, seconds(30)).value();
+        return std::stod(page.substr(page.find(name) + name.size())) / (1 << 20);
+    }
     void grow(const std::string& prefix) {
-        for (int mib = 2; mib <= 14; mib += 2) {
-            const Revision last = cluster().put(prefix + key(mib), std::string(value_bytes, 'x'));
-            cluster().serving_client()->compact(last, seconds(10));
-            cluster().put(prefix + key(mib + 1), std::string(value_bytes, 'x'));
-            cluster().await("a probe since the compaction", [&] {
-                return cluster().member(0)["db_size_in_use_bytes"] >= mib << 20;
-            });
+        for (int mib = 2; mib <= 8; mib += 2) {
+            for (const int number : {mib, mib + 1})
+                cluster().put(prefix + key(number), std::string(value_bytes, 'x'));
+            cluster().await("a measurement", [&] { return live_mib() >= mib; });
         }
-        cluster().put(prefix + key(0), std::string(value_bytes, 'x'));
     }
 };
 

@@ -72,21 +72,26 @@ class OutboxChecks : public testing::Test {
     Tasks tasks_{loop_, 1};
     Members members_{settings_, {"http://127.0.0.1:1", "http://127.0.0.1:1"}, {}};
     Prober prober_{loop_, tasks_, members_, settings_, [](const Observation&) {}};
-    Outbox outbox_{
-        loop_,
-        config_,
-        settings_,
-        store_,
-        tasks_,
-        members_,
-        prober_,
-        {[this](const Observation& seen) {
-             if (const auto* ended = std::get_if<CommandEnded>(&seen)) outcome_ = *ended;
-         },
-         [](Instant) {}, [](const std::string&) {}, [](const std::vector<Ordinal>&) {},
-         [this] { return std::optional(assumed_); }, [] { return std::optional<ClusterRecord>(); },
-         [](const std::function<void()>& then) { then(); }, [](const std::string&) {}, [](bool) {},
-         [](const Backup::Question&) {}}};
+    Outbox outbox_{loop_,
+                   config_,
+                   settings_,
+                   store_,
+                   tasks_,
+                   members_,
+                   prober_,
+                   {[this](const Observation& seen) {
+                        if (const auto* ended = std::get_if<CommandEnded>(&seen)) outcome_ = *ended;
+                    },
+                    [](Instant) {},
+                    [](const std::string&) {},
+                    [](const std::vector<Ordinal>&) {},
+                    [this] { return std::optional(assumed_); },
+                    [] { return std::optional<ClusterRecord>(); },
+                    [](const std::function<void()>& then) { then(); },
+                    [](const std::string&) {},
+                    [](bool) {},
+                    [](const Backup::Question&) {},
+                    {}}};
     std::optional<CommandEnded> outcome_;
     std::uint64_t last_ = 0;
 };

@@ -19,6 +19,9 @@ class LocalRemote : public Remote {
 
     std::string title() const override { return layout_.root().filename(); }
     bool is_here(Ordinal) const override { return true; }
+    std::filesystem::path data_of(Ordinal replica) const override {
+        return is_here(replica) ? files_of(replica).volume.root / "etcd" : "";
+    }
     Result<void> check_running() const final;
     Span polling_pause(Span waited) const final;
     Result<void> print_status(const OutputFormat& format) final;

@@ -84,6 +84,11 @@ std::vector<Replica> PodRemote::replicas() const {
     return {{own->ordinal, "replica " + std::to_string(own->ordinal.value), pod}};
 }
 
+std::filesystem::path PodRemote::data_of(Ordinal replica) const {
+    const std::vector<Replica> own = replicas();
+    return !own.empty() && own.front().ordinal == replica ? LocalRemote::data_of(replica) : "";
+}
+
 Result<ClusterStatus> PodRemote::status() {
     std::vector<AgentStatus> answers = ask_status(layout(), {.renews_evidence = true});
     // The backup's pod has no agent. This Service leads to any of them.

@@ -18,6 +18,7 @@ class PodRemote final : public LocalRemote {
     std::string name() const override { return "this pod"; }
     agent::Prompt prompt() const override;
     std::vector<Replica> replicas() const override;
+    std::filesystem::path data_of(Ordinal replica) const override;
     std::string how_to_reach_others() const override { return "use kubectl quorate"; }
     Result<ClusterStatus> status() override;
     Result<ServingMember> member(MemberChoice choice) override;

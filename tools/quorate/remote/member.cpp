@@ -48,9 +48,13 @@ Result<ServingMember> ready_member(Remote& target, MemberChoice choice, const fs
                                target.command("status"),
                            target.name());
     const MemberReport* found = nullptr;
+    const auto is_preferred = [&](const MemberReport& member) {
+        return choice == MemberChoice::leader ? member.leader
+                                              : !target.data_of(member.ordinal).empty();
+    };
     for (const MemberReport& member : status.members)
         if (serves_quorate(member) &&
-            (found == nullptr || (choice == MemberChoice::leader && member.leader)))
+            (found == nullptr || (is_preferred(member) && !is_preferred(*found))))
             found = &member;
     if (found == nullptr || !status.lineage || !status.epoch)
         return refused("no member is serving; see " + target.command("status"), target.name());
@@ -67,7 +71,8 @@ Result<ServingMember> ready_member(Remote& target, MemberChoice choice, const fs
                          std::move(*client),
                          {},
                          keys / pki::signing_key_file,
-                         etcd::ClientPort{url, tls}};
+                         etcd::ClientPort{url, tls},
+                         target.data_of(found->ordinal)};
 }
 
 }  // namespace quorate::cli

@@ -40,7 +40,7 @@ struct Replica {
 };
 
 enum class MemberChoice {
-    any,
+    any,     // the one on this machine, if it serves
     leader,  // for a caller that writes much; a follower while the leader is not known
 };
 
@@ -62,6 +62,8 @@ class Remote {
     virtual std::string how_to_reach_others() const { return {}; }
     // Whether the volume of this replica is on this machine.
     virtual bool is_here(Ordinal) const { return false; }
+    // etcd's --data-dir; empty: that of this replica cannot be read from here.
+    virtual std::filesystem::path data_of(Ordinal) const { return {}; }
     // Unavailable: nothing starts the agents any more, so it is useless to wait for them.
     virtual Result<void> check_running() const { return {}; }
     // Refused: files that this user writes would lock the cluster's owner out.

@@ -77,14 +77,34 @@ Result<void> await_cluster_version(Remote& target, Version running, Span timeout
                        "etcd " + minor_text(running));
 }
 
-// etcd has no call that writes a raft snapshot, but writes one after `snapshot_count` entries.
-// Then no start replays what older releases have written (U09).
+// Until each member has written a raft snapshot after the last request of API v2. etcd has no call
+// for that, but writes one `snapshot_count` entries after the one before.
+std::int64_t entries_for_raft_snapshots(Remote& target, const ClusterStatus& status) {
+    std::vector<std::pair<const MemberReport*, Result<questions::ReplayedLog>>> logs;
+    LogIndex last_request;  // a member that lags may not have it yet
+    for (const MemberReport& member : status.members) {
+        if (!member.agent) continue;
+        const auto& log =
+            logs.emplace_back(&member, target.ask(member.ordinal, questions::Replay{})).second;
+        last_request = std::max(last_request, log ? log->v2_request : LogIndex{UINT64_MAX});
+    }
+    std::int64_t entries = 0;
+    for (const auto& [member, log] : logs) {
+        if (log && log->snapshot >= last_request) continue;
+        const LogIndex applied = member->raft_applied_index;
+        const std::uint64_t since =
+            log && applied >= last_request ? applied.value - log->snapshot.value : 0;
+        const std::uint64_t count = member->agent->snapshot_count;
+        entries = std::max(entries, static_cast<std::int64_t>(count - std::min(count, since)) + 1);
+    }
+    return entries;
+}
+
+// Afterwards no start replays what older releases have written (U09).
 Result<void> cause_raft_snapshots(Remote& target, const ClusterStatus& status) {
     constexpr int writers = 32;  // their entries share syncs
-    std::int64_t entries = 0;
-    for (const MemberReport& member : status.members)
-        if (member.agent)
-            entries = std::max<std::int64_t>(entries, member.agent->snapshot_count + 1LL);
+    const std::int64_t entries = entries_for_raft_snapshots(target, status);
+    if (entries == 0) return {};
     std::cout << "committing " << entries
               << " entries that change nothing, so that every member writes a raft snapshot"
               << std::endl;

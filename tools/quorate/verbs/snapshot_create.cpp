@@ -69,9 +69,9 @@ Result<void> create_snapshot(const CreateArguments& arguments,
     }
     const Instant began = clock::since_boot();
     const auto made =
-        member.client
-            ? backup::take_snapshot(*member.client, member.origin, *store, workplace, protection)
-            : backup::take_snapshot(member.snapshot, member.origin, *store, protection);
+        member.client ? backup::take_snapshot(*member.client, member.origin, *store, workplace,
+                                              protection, {}, member.data)
+                      : backup::take_snapshot(member.snapshot, member.origin, *store, protection);
     if (!made && made.error().cause == FailureCause::input)
         return bad_input(arguments.store + ": " + made.error().what);
     if (!made) return tl::unexpected(made.error());

@@ -59,9 +59,31 @@ TEST(Compaction, BeginsEarlierWhenClientsWriteFast) {
     EXPECT_FALSE(revision_to_compact(slow.facts));
 }
 
-TEST(Compaction, IsLeftToOthersThatCompactAndCanBeTurnedOff) {
+TEST(Compaction, StepsInLateForOthersThatShouldCompact) {
+    for (const bool by_etcd : {false, true}) {
+        const auto at = [&](std::uint64_t in_use) {
+            State state = using_mib(in_use);
+            state.facts.settings.etcd_compacts = by_etcd;
+            own(state).storage->has_kube_apiserver = !by_etcd;
+            return revision_to_compact(state.facts);
+        };
+        EXPECT_EQ(std::nullopt, at(79));
+        EXPECT_EQ(Revision{2333}, at(80));
+        EXPECT_EQ(Revision{5000}, at(90));
+    }
+}
+
+TEST(Compaction, CanBeTurnedOff) {
+    State state = using_mib(95);
+    state.facts.settings.policy.compacts = false;
+    EXPECT_EQ("none", moved(turn_space(state)));
+    state.facts.settings.etcd_compacts = true;
+    EXPECT_EQ("none", moved(turn_space(state)));
+}
+
+TEST(Compaction, IsLeftToOthersThatCompact) {
     const auto after = [](void (*change)(State&)) {
-        State state = using_mib(95);
+        State state = using_mib(79);
         change(state);
         EXPECT_EQ("none", moved(turn_space(state)));
         return compactor_of(state.facts);
@@ -183,39 +205,37 @@ TEST(Defragmentation, OfALargeDatabaseExcusesALongSilence) {
     EXPECT_EQ(Instant{}, silence_is_excused_until(state.facts, Ordinal{1}));
 }
 
-// A compaction each day leaves these sizes.
-State compacted_to(std::initializer_list<std::uint64_t> sizes) {
+// The live data has one of these sizes each day.
+State live_data_of(std::initializer_list<std::uint64_t> sizes) {
     State state = using_mib(0);
-    for (const std::uint64_t size : sizes)
-        size_becomes(state, size, hours(24), true);
+    for (const std::uint64_t size : sizes) {
+        own(state).storage->live = mib(size);
+        size_becomes(state, size, hours(24));
+    }
     return state;
 }
 
 TEST(Forecast, SaysWhenLiveDataReachesTheQuota) {
     EXPECT_EQ((SpaceForecast{hours(24 * 7), mib(10), false}),
-              space_forecast(compacted_to({10, 20, 30})));
+              space_forecast(live_data_of({10, 20, 30})));
 }
 
 TEST(Forecast, SaysWhenTheDiskFillsFirst) {
-    State state = compacted_to({10, 20, 30});
+    State state = live_data_of({10, 20, 30});
     own(state).storage->disk_free = mib(20);
     EXPECT_EQ((SpaceForecast{hours(48), mib(10), true}), space_forecast(state));
 }
 
-TEST(Forecast, TakesNeitherHistoryNorOneLargeWriteForATrend) {
-    State state = compacted_to({20, 20, 20});
-    size_becomes(state, 55, hours(1));
-    EXPECT_FALSE(space_forecast(state));
-    EXPECT_FALSE(space_forecast(compacted_to({20, 20, 60})));
-    EXPECT_FALSE(space_forecast(compacted_to({20, 60, 60})));
+TEST(Forecast, DoesNotTakeOneLargeWriteForATrend) {
+    EXPECT_FALSE(space_forecast(live_data_of({20, 20, 60})));
+    EXPECT_FALSE(space_forecast(live_data_of({20, 60, 60})));
 }
 
-TEST(Forecast, DoesNotTakeTheHistoryThatQuorateKeepsForLiveData) {
-    State state = compacted_to({35, 45, 53});
+TEST(Forecast, DoesNotTakeHistoryForLiveData) {
+    State state = live_data_of({1, 1, 1});
+    for (const std::uint64_t left_by_compaction : {45, 55, 65, 75})
+        size_becomes(state, left_by_compaction, hours(24), true);
     EXPECT_FALSE(space_forecast(state));
-    state.facts.settings.etcd_compacts = true;
-    EXPECT_TRUE(space_forecast(state));
-    EXPECT_TRUE(space_forecast(compacted_to({45, 55, 65})));
 }
 
 // The etcd of replica 0 has ended with these last lines, five seconds apart.

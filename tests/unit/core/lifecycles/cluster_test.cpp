@@ -86,6 +86,22 @@ TEST(Quorum, IsLostWhenNoMemberHasServedForTheLimit) {
     EXPECT_EQ("C12 -> quorum_lost", moved(turn_cluster(outage(limit))));
 }
 
+TEST(Quorum, IsLostAtOnceWhenAMajorityHasLostItsVolumes) {
+    State state = outage(seconds(2));
+    volume_lost(state, 1);
+    EXPECT_EQ("none", moved(turn_cluster(state)));
+    volume_lost(state, 2);
+    EXPECT_EQ("C12 -> quorum_lost", moved(turn_cluster(state)));
+}
+
+TEST(Quorum, IsLostAtOnceWhenAMajorityWasGivenUpAndStaysSilent) {
+    State state = outage(seconds(2));
+    state.facts.record->given_up = {Ordinal{1}, Ordinal{2}};
+    EXPECT_EQ("C12 -> quorum_lost", moved(turn_cluster(state)));
+    state.facts.probes[Ordinal{2}].status.answers = true;
+    EXPECT_EQ("none", moved(turn_cluster(state)));
+}
+
 TEST(Quorum, IsNotLostByAPause) {
     State state = outage();
     state.facts.desired->replicas = 0;
@@ -240,6 +256,15 @@ TEST(Survivor, IsNotRebuiltFromWhileBetterOnesMayReturn) {
     a_rebuild_is_approved(state);
     state.cluster.since = now;
     EXPECT_EQ("none", moved(turn_cluster(state)));
+}
+
+TEST(Survivor, WaitsForNoReplicaThatWasGivenUp) {
+    State state = without_quorum();
+    state.cluster.since = now;
+    state.facts.record->given_up = {Ordinal{1}};
+    EXPECT_EQ("none", moved(turn_cluster(state)));
+    state.facts.record->given_up.push_back(Ordinal{2});
+    EXPECT_EQ("C19 -> parked", moved(turn_cluster(state)));
 }
 
 // The only replica that is desired, which was the only member.
