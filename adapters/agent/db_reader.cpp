@@ -11,9 +11,10 @@ namespace {
 
 // An agent that waits for a hash asks many times a second.
 constexpr Span hash_is_dropped_after = seconds(10);
-// Measuring takes at most a thousandth of a core.
-constexpr std::int64_t pauses_per_measurement = 1000;
-constexpr Span measuring_pause_max = hours(1);
+// Bytes of the file for each second until the next measurement. That is about a thousandth of what
+// one core reads.
+constexpr std::uint64_t measuring_rate = 2 << 20;
+constexpr std::uint64_t measuring_pause_max_s = 3600;
 
 // False: the limit of processes is reached.
 bool start(std::jthread& thread, std::function<void(const std::stop_token&)> work) try {
@@ -37,18 +38,18 @@ void DbReader::follow(const MemberStatus& own) {
     if (own.answers && std::exchange(member_, own.member_id) != own.member_id) live_.reset();
     if (!own.serves || !measures_at_ || now < *measures_at_) return;
     if (live_ && live_->revision == own.revision) return;
-    if (start(measuring_, [this](const std::stop_token& stop) { measure(stop); }))
+    const Span for_size = seconds(static_cast<std::int64_t>(
+        std::min<std::uint64_t>(own.db_size.value / measuring_rate, measuring_pause_max_s)));
+    const Span pause = std::max(period_, for_size);
+    if (start(measuring_, [this, pause](const std::stop_token& stop) { measure(pause, stop); }))
         measures_at_.reset();
 }
 
-void DbReader::measure(const std::stop_token& stop) {
-    const Instant began = clock::since_boot();
+void DbReader::measure(Span pause, const std::stop_token& stop) {
     const auto measured = revisions::measure_running_db(data_, stop);
-    const Instant now = clock::since_boot();
     const std::lock_guard lock(mutex_);
     live_ = measured ? std::optional(*measured) : std::nullopt;
-    measures_at_ = now + std::max(period_, std::min((now - began) * pauses_per_measurement,
-                                                    measuring_pause_max));
+    measures_at_ = clock::since_boot() + pause;
 }
 
 std::optional<Bytes> DbReader::live_size() const {

@@ -35,7 +35,7 @@ class DbReader {
         std::jthread thread = {};
     };
 
-    void measure(const std::stop_token& stop);
+    void measure(Span pause, const std::stop_token& stop);
 
     const std::filesystem::path data_;
     const Span period_;

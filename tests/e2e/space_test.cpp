@@ -111,10 +111,10 @@ TEST_F(Space, HistoryIsCompactedBeforeItFillsTheQuota) {
 
 struct Forecast : Space {
     double live_mib() {
-        const std::string name = "\nquorate_live_data_bytes ";
         const std::string page =
             http::get({Cluster::host(0), cluster().ports().pages, "/metrics"}, seconds(30)).value();
-        return std::stod(page.substr(page.find(name) + name.size())) / (1 << 20);
+        const std::size_t line = page.find("\nquorate_live_data_bytes");
+        return std::stod(page.substr(page.find(' ', line))) / (1 << 20);
     }
     void grow(const std::string& prefix) {
         for (int mib = 2; mib <= 8; mib += 2) {
