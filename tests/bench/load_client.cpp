@@ -1,17 +1,18 @@
-// The clients of tests/bench/care_bench.py. URLS: client URLs without TLS, separated by commas.
+// The clients of tests/bench/targets. URLS: client URLs, separated by commas. PKI: a folder with
+// ca.crt, client.crt and client.key.
 //
-//   load_client fill URLS PREFIX MIB     puts new keys of 64 KiB
-//   load_client churn URLS MIB RATE      overwrites 16 keys at RATE MiB a second; never compacts
-//   load_client trickle URLS             puts a small key every 10 ms until its input ends
+//   load_client PKI URLS fill PREFIX MIB   puts new keys of 64 KiB
+//   load_client PKI URLS saturate          eight clients put small keys as fast as they can
+//   load_client PKI URLS trickle           one client puts a small key every 5 ms
 //
-// A request that fails goes to the next member, as with etcd's own client. Prints how many failed
-// on all members, and the slowest in milliseconds.
+// The last two go on until their input ends. A client stays with one member, and goes to the next
+// when a request fails, as etcd's own does. Prints a line for each put: when it began and when it
+// was acknowledged, in seconds of CLOCK_MONOTONIC. Fails if no member takes a put for minutes.
 #include <poll.h>
 
 #include <chrono>
 #include <cstdio>
 #include <cstdlib>
-#include <mutex>
 #include <random>
 #include <sstream>
 #include <thread>
@@ -21,43 +22,40 @@
 namespace {
 
 using namespace quorate;
-using Clock = std::chrono::steady_clock;
 
 constexpr int values_a_mib = 16;
+constexpr Span patience = minutes(3);
+
+double now_s() {
+    return std::chrono::duration<double>(std::chrono::steady_clock::now().time_since_epoch())
+        .count();
+}
 
 class Writer {
   public:
-    explicit Writer(const std::string& urls) {
+    Writer(const std::filesystem::path& pki, const std::string& urls, int first)
+        : member_(static_cast<std::size_t>(first)) {
+        const etcd::Tls tls{pki / "ca.crt", pki / "client.crt", pki / "client.key"};
         std::istringstream list(urls);
-        for (std::string url; std::getline(list, url, ',');)
-            members_.push_back(etcd::Client::create({url, ""}, std::nullopt).value());
-    }
-
-    void put(int number, const std::string& key, const std::string& value) {
-        const auto begin = Clock::now();
-        bool done = false;
-        for (std::size_t i = 0; i < members_.size() && !done; ++i) {
-            etcd::Client& member =
-                *members_[(static_cast<std::size_t>(number) + i) % members_.size()];
-            done = std::holds_alternative<Revision>(member.put(key, value, seconds(120)));
+        for (std::string url; std::getline(list, url, ',');) {
+            members_.push_back(etcd::Client::create({url, ""}, tls).value());
+            members_.back()->status(seconds(1));  // so that no put waits for a handshake
         }
-        const std::lock_guard lock(mutex_);
-        ++requests_;
-        failed_ += !done;
-        slowest_ = std::max(slowest_, Clock::now() - begin);
     }
 
-    void print() const {
-        std::printf("{\"requests\": %d, \"failed\": %d, \"slowest_ms\": %.1f}\n", requests_,
-                    failed_, std::chrono::duration<double, std::milli>(slowest_).count());
+    void put(const std::string& key, const std::string& value) {
+        const double began = now_s();
+        while (!std::holds_alternative<Revision>(
+            members_[member_ % members_.size()]->put(key, value, patience))) {
+            ++member_;
+            if (seconds(static_cast<std::int64_t>(now_s() - began)) > patience) std::_Exit(1);
+        }
+        std::printf("%.6f %.6f\n", began, now_s());
     }
 
   private:
     std::vector<std::unique_ptr<etcd::Client>> members_;
-    std::mutex mutex_;
-    int requests_ = 0;
-    int failed_ = 0;
-    Clock::duration slowest_{};
+    std::size_t member_;
 };
 
 // A quarter of it is random, so it compresses about as well as the objects of Kubernetes.
@@ -69,42 +67,27 @@ std::string large_value(int number) {
     return value;
 }
 
-void fill(Writer& writer, const std::string& prefix, int mib) {
-    constexpr int threads = 12;
-    std::vector<std::jthread> all;
-    for (int first = 0; first < threads; ++first)
-        all.emplace_back([&, first] {
-            for (int i = first; i < mib * values_a_mib; i += threads)
-                writer.put(i, prefix + std::to_string(i), large_value(i));
-        });
-}
-
-void churn(Writer& writer, int mib, double mib_a_second) {
-    const std::chrono::duration<double> pause(1 / (mib_a_second * values_a_mib));
-    for (int i = 0; i < mib * values_a_mib; ++i) {
-        const auto next = Clock::now() + pause;
-        writer.put(i, "churn/" + std::to_string(i % 16), large_value(i));
-        std::this_thread::sleep_until(next);  // the rate of writes
-    }
-}
-
-void trickle(Writer& writer) {
+bool input_ends_within(int milliseconds) {
     pollfd input{0, POLLIN, 0};
-    for (int i = 0; ::poll(&input, 1, 10) == 0; ++i)
-        writer.put(i, "small", "x");
+    return ::poll(&input, 1, milliseconds) != 0;
 }
 
 }  // namespace
 
 int main(int argc, char** argv) {
     const std::vector<std::string> words(argv + 1, argv + argc);
-    if (words.size() != 2 && words.size() != 4) return 2;
-    Writer writer(words[1]);
-    if (words.size() == 2)
-        trickle(writer);
-    else if (words[0] == "fill")
-        fill(writer, words[2], std::stoi(words[3]));
-    else
-        churn(writer, std::stoi(words[2]), std::stod(words[3]));
-    writer.print();
+    const bool fills = words.size() == 5 && words[2] == "fill";
+    if (!fills && words.size() != 3) return 2;
+    const bool trickles = words[2] == "trickle";
+    const int clients = trickles ? 1 : 8;
+    std::vector<std::jthread> threads;
+    for (int client = 0; client < clients; ++client)
+        threads.emplace_back([&, client] {
+            Writer writer(words[0], words[1], client);
+            if (fills)
+                for (int i = client; i < std::stoi(words[4]) * values_a_mib; i += clients)
+                    writer.put(words[3] + std::to_string(i), large_value(i));
+            while (!fills && !input_ends_within(trickles ? 5 : 0))
+                writer.put("small/" + std::to_string(client), "x");
+        });
 }

@@ -30,9 +30,3 @@ def ended_children_cpu_s(pid):
 def rss_mib(pid):
     with open(f"/proc/{pid}/status", encoding="utf-8") as status:
         return int(re.search(r"VmRSS:\s+(\d+)", status.read()).group(1)) / 1024
-
-
-def peak_mib(pid):
-    """The most that was resident so far."""
-    with open(f"/proc/{pid}/status", encoding="utf-8") as status:
-        return int(re.search(r"VmHWM:\s+(\d+)", status.read()).group(1)) / 1024

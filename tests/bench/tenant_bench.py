@@ -23,7 +23,7 @@ import tempfile
 import threading
 import time
 
-from system_bench import address, free_base, post, until
+from loopback import address, free_base, post, until
 
 TENANTS = 20
 WRITE_PAUSE_S = 0.1  # of each tenant

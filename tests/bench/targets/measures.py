@@ -1,0 +1,178 @@
+"""What is measured. Each measure yields series: a series is a function that runs one round, and returns
+{(row, MiB): (ours, baseline)}. `ours_first` alternates, so that neither side always meets a warmer machine."""
+
+import tempfile
+import time
+from dataclasses import dataclass
+
+import numpy
+
+from . import machine
+from .clusters import ByHand, Servers, encoded, until
+
+
+@dataclass(frozen=True)
+class Row:
+    what: str
+    against: str
+    unit: str
+    limit: float
+    is_minimum: bool = False
+    narrow: float = 0.1  # rounds go on until the interval is within this share of the ratio
+    from_mib: int = 0  # smaller sizes are only plotted
+
+
+ROWS = {
+    "pause": Row("longest pause of writes in a repair", "the same repair by `etcdctl`", "s", 1.2, from_mib=1024),
+    "repair": Row("from a lost volume to three voters", "the same", "s", 1.5, from_mib=1024),
+    "comparison": Row("p99 of puts during a comparison", "at rest", "ms", 1.5),
+    "snapshot": Row("p99 of puts during a snapshot", "at rest", "ms", 1.5),
+    "defragmentation": Row("p99 of puts during a defragmentation", "at rest", "ms", 1.5),
+    "puts": Row("puts a second", "bare etcd", "/s", 0.99, is_minimum=True, narrow=0.01),
+    "give-up": Row("from `give-up` to the first write", "`--force-new-cluster`", "s", 3),
+    "processor": Row("processor time of Quorate on an idle server", "its etcd", "% of a core", 0.15),
+    "memory": Row("proportional set size of Quorate there", "its etcd, empty", "MiB", 0.7),
+}
+
+CARE_MIB = 256
+REST_S = 8
+
+
+def in_order(ours_first, ours, baseline):
+    """Calls both, and returns their results as (ours, baseline)."""
+    return (ours(), baseline()) if ours_first else (baseline(), ours())[::-1]
+
+
+def repairs(options):
+    """A follower loses its volume while a client writes to the leader."""
+    def repair(cluster):
+        follower = (cluster.leader() + 1) % 3
+        with cluster.clients("trickle") as puts:
+            began = time.monotonic()
+            cluster.replace(follower)
+            took = time.monotonic() - began
+            time.sleep(3)  # Quorate compares all voters once more
+        cluster.settle()
+        return max(end - start for start, end in puts), took
+
+    with Servers(options) as ours, ByHand(options) as bare:
+        for mib in options.mib:
+            def series(ours_first, mib=mib):
+                pauses, times = zip(*in_order(ours_first, lambda: repair(ours), lambda: repair(bare)))
+                return {("pause", mib): pauses, ("repair", mib): times}
+            ours.grow_to(mib)
+            bare.grow_to(mib)
+            yield series
+
+
+def p99_ms(puts, spans):
+    """Of the puts that were under way at some time of these spans."""
+    times = [end - start for start, end in puts if any(start < to and since < end for since, to in spans)]
+    return numpy.percentile(times, 99) * 1000
+
+
+def p99_during(cluster, work, ours_first):
+    """`work` returns the spans in which it took place."""
+    def timed(action):
+        with cluster.clients("trickle") as puts:
+            began = time.monotonic()
+            spans = action() or [(began, time.monotonic())]
+        return p99_ms(puts, spans)
+    return in_order(ours_first, lambda: timed(work), lambda: timed(lambda: time.sleep(REST_S)))
+
+
+def comparisons(options):
+    """The agents compare every three seconds."""
+    def series(_):
+        with ours.clients("trickle") as puts:
+            began = time.monotonic()
+            time.sleep(4 * 3)
+            ended = time.monotonic()
+        spans = [span for span in ours.comparisons() if span[0] > began and span[1] < ended]
+        between = [(end + 0.1, start) for (_, end), (start, _) in zip(spans, spans[1:])]
+        return {("comparison", ours.mib): (p99_ms(puts, spans), p99_ms(puts, between))}
+
+    with Servers(options, "hash_check_period=3s", "slowest_rate=1024GiB") as ours:
+        ours.grow_to(options.mib[-1])
+        yield series
+
+
+def care(options):
+    def snapshot():
+        with tempfile.TemporaryDirectory() as store:
+            began = time.monotonic()
+            ours.quorate(ours.leader(), "backup", "create", f"file://{store}")
+            return [(began, time.monotonic())]
+
+    def defragmentation():
+        """From the first member that stops answering until all files are small."""
+        def sizes():
+            return [int((ours.call(k, "/v3/maintenance/status", {}) or {"dbSize": 0})["dbSize"]) >> 20 for k in range(3)]
+        deleted = ours.call(0, "/v3/kv/deleterange", {"key": encoded("waste/"), "range_end": encoded("waste0")})
+        ours.call(0, "/v3/kv/compaction", {"revision": int(deleted["header"]["revision"])})
+        until("a defragmentation", lambda: min(sizes()) < 1.5 * CARE_MIB, 0.1)
+        began = time.monotonic()
+        until("small files", lambda: all(0 < size < 1.5 * CARE_MIB for size in sizes()), 0.1)
+        return [(began, time.monotonic())]
+
+    def with_waste(_):
+        ours.fill("waste/", CARE_MIB)
+        ours.settle()
+        pair = p99_during(ours, defragmentation, ours_first=False)
+        ours.settle()
+        return {("defragmentation", CARE_MIB): pair}
+
+    with Servers(options, "defragment_after=2s", f"quota={8 * CARE_MIB}MiB") as ours:
+        ours.grow_to(CARE_MIB)
+        yield lambda ours_first: {("snapshot", CARE_MIB): p99_during(ours, snapshot, ours_first)}
+        yield with_waste
+
+
+def puts_a_second(options):
+    def rate(cluster):
+        with cluster.clients("saturate") as puts:
+            began = time.monotonic()
+            time.sleep(3)
+            ended = time.monotonic()
+        return sum(began <= end < ended for _, end in puts) / (ended - began)
+
+    with Servers(options) as ours, ByHand(options) as bare:
+        yield lambda ours_first: {("puts", 0): in_order(ours_first, lambda: rate(ours), lambda: rate(bare))}
+
+
+def give_up(options):
+    """Two of three machines go off. A person notices that after ten seconds."""
+    def recovery(kind):
+        with kind(options) as cluster:
+            cluster.await_write(0)
+            for k in (1, 2):
+                cluster.power_off(k)
+            time.sleep(10)
+            began = time.monotonic()
+            cluster.recover()
+            return time.monotonic() - began
+
+    yield lambda ours_first: {("give-up", 0): in_order(ours_first, lambda: recovery(Servers), lambda: recovery(ByHand))}
+
+
+def idle(options):
+    """On the server that runs the backup, which has the most processes."""
+    def series(_):
+        (etcd,), own = max(map(ours.processes, range(3)), key=lambda found: len(found[1]))
+        before = [machine.cpu_s(pid) for pid in (etcd, *own)]
+        time.sleep(15)
+        shares = [(machine.cpu_s(pid) - was) / 15 * 100 for pid, was in zip((etcd, *own), before)]
+        if ours.mib == 0:
+            empty_etcd.append(machine.pss_mib(etcd))
+        return {("processor", ours.mib): (sum(shares[1:]), shares[0]),
+                ("memory", ours.mib): (sum(map(machine.pss_mib, own)), empty_etcd[-1])}
+
+    empty_etcd = []
+    with Servers(options) as ours:
+        for mib in (0, options.mib[-1]):
+            ours.grow_to(mib)
+            yield series
+
+
+MEASURES = {"repairs": repairs, "comparisons": comparisons, "care": care, "puts": puts_a_second, "give-up": give_up,
+            "idle": idle}
