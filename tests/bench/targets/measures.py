@@ -86,7 +86,7 @@ def comparisons(options):
     def series(_):
         with ours.clients("trickle") as puts:
             began = time.monotonic()
-            time.sleep(4 * 3)
+            time.sleep(4 * 3)  # the measured span: four comparisons
             ended = time.monotonic()
         spans = [span for span in ours.comparisons() if span[0] > began and span[1] < ended]
         between = [(end + 0.1, start) for (_, end), (start, _) in zip(spans, spans[1:])]
@@ -132,7 +132,7 @@ def puts_a_second(options):
     def rate(cluster):
         with cluster.clients("saturate") as puts:
             began = time.monotonic()
-            time.sleep(3)
+            time.sleep(3)  # the measured span itself
             ended = time.monotonic()
         return sum(began <= end < ended for _, end in puts) / (ended - began)
 
@@ -147,7 +147,7 @@ def give_up(options):
             cluster.await_write(0)
             for k in (1, 2):
                 cluster.power_off(k)
-            time.sleep(10)
+            time.sleep(10)  # part of the case: the time until a person acts
             began = time.monotonic()
             cluster.recover()
             return time.monotonic() - began
@@ -160,7 +160,7 @@ def idle(options):
     def series(_):
         (etcd,), own = max(map(ours.processes, range(3)), key=lambda found: len(found[1]))
         before = [machine.cpu_s(pid) for pid in (etcd, *own)]
-        time.sleep(15)
+        time.sleep(15)  # the measured span itself
         shares = [(machine.cpu_s(pid) - was) / 15 * 100 for pid, was in zip((etcd, *own), before)]
         if ours.mib == 0:
             empty_etcd.append(machine.pss_mib(etcd))
