@@ -49,7 +49,12 @@ const Proposal* proposal_in(const Message& message) {
 }  // namespace
 
 Participant::Participant(Acceptor stored, std::uint64_t entropy, Instant now)
-    : acceptor_(std::move(stored)), entropy_(entropy), started_at_(now), now_(now), wake_at_(now) {}
+    : acceptor_(std::move(stored)),
+      entropy_(entropy),
+      started_at_(now),
+      runs_since_(now),
+      now_(now),
+      wake_at_(now) {}
 
 bool Participant::holds_lease(Fence fence, Instant until) const {
     return is_confirmed_ && known_->state.lease.holder == acceptor_.name.replica &&
@@ -161,6 +166,7 @@ void Participant::learn(const Proposal& chosen) {
 }
 
 Ready Participant::advance() {
+    if (now_ >= poll_at_ + poll_period) runs_since_ = now_;
     if (now_ >= poll_at_) {
         poll_at_ = now_ + poll_period;
         ready_.messages.push_back({std::nullopt, own_poll(false)});
@@ -230,13 +236,24 @@ bool Participant::end_prepare() {
         propose(*round.highest);
         return true;
     }
-    if (now_ < round.ends_at) return false;
     const auto* asked = std::get_if<GiveUpAcceptors>(&requests_.front().change);
+    const bool none_is_awaited = asked != nullptr && round.highest &&
+                                 asked->lost == silent_in(*round.highest, round.agreeing) &&
+                                 were_long_silent(asked->lost);
+    if (now_ < round.ends_at && !none_is_awaited) return false;
     if (asked != nullptr && round.highest)
         propose_give_up(*asked);
     else
         give_up(no_quorum);
     return true;
+}
+
+// As long as it takes to count as silent and then to miss a round.
+bool Participant::were_long_silent(const std::vector<Ordinal>& replicas) const {
+    Instant since = runs_since_;
+    for (const Ordinal replica : replicas)
+        if (const LastPoll* poll = last_polls_.find(replica)) since = std::max(since, poll->at);
+    return now_ >= since + silent_after + phase_limit;
 }
 
 // A volume that was rolled back may form a quorum with one that has missed the same writes, or

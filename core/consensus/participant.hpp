@@ -126,6 +126,7 @@ class Participant {
     void begin_round();
     bool end_prepare();
     bool still_listens() const;
+    bool were_long_silent(const std::vector<Ordinal>& replicas) const;
     bool propose_change();
     void propose_give_up(const GiveUpAcceptors& give_up);
     void propose(Proposal next);
@@ -138,6 +139,7 @@ class Participant {
     Acceptor acceptor_;
     std::uint64_t entropy_;
     Instant started_at_;
+    Instant runs_since_;  // without a pause in which it could have missed a poll
     Instant now_;
     MemberId voter_;
 

@@ -251,6 +251,25 @@ TEST_F(ThreeAcceptors, RefuseAGiveUpThatLeavesOutASilentReplica) {
     EXPECT_EQ(refusal(group.ask(0, GiveUpAcceptors{{Ordinal{2}}})), Refusal::precondition);
 }
 
+TEST_F(ThreeAcceptors, WaitInAGiveUpOnlyForThoseThatHaveJustFallenSilent) {
+    const auto takes = [](Group copy) {
+        const Instant began = copy.now;
+        EXPECT_TRUE(is_done(copy.ask(0, GiveUpAcceptors{{Ordinal{1}, Ordinal{2}}})));
+        return copy.now - began;
+    };
+    group.cut_off = 0b110;
+    group.run_for(silent_after);
+    EXPECT_GE(takes(group), seconds(1));
+    group.run_for(seconds(2));
+    EXPECT_LT(takes(group), milliseconds(100));
+}
+
+TEST_F(ThreeAcceptors, DoNotTakeTheirOwnPauseForTheSilenceOfOthers) {
+    group.now = group.now + minutes(1);
+    EXPECT_EQ(refusal(group.ask(0, GiveUpAcceptors{{Ordinal{1}, Ordinal{2}}})),
+              Refusal::precondition);
+}
+
 TEST_F(ThreeAcceptors, TakeTheRecordOfAGiveUpForACopy) {
     WriteRecord founded = group.next_record(0, 0b111);
     founded.record.stage = RecordStage::formed;
