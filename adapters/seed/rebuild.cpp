@@ -61,7 +61,8 @@ class Rebuilding {
              config_.paths.rebuild_log,
              command_.name,
              config_.tls || config_.adopted ? std::optional(config_.paths.pki) : std::nullopt,
-             {"--force-new-cluster"}},
+             // It is the only voter, but would wait for a leader as long as one of many.
+             {"--force-new-cluster", "--heartbeat-interval=10", "--election-timeout=100"}},
             deadline_);
         if (!forced) return tl::unexpected(forced.error());
         former_timeline_ = (*forced)->client().status(deadline_).cluster_id;
