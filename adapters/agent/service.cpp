@@ -19,6 +19,7 @@
 #include "adapters/status/prompt.hpp"
 #include "adapters/status/status.hpp"
 #include "core/facts/evidence.hpp"
+#include "core/rules/approval.hpp"
 #include "core/rules/intent.hpp"
 #include "core/rules/quorum.hpp"
 #include "core/rules/recovery_plan.hpp"
@@ -161,7 +162,7 @@ struct Service::Shared {
             const std::lock_guard guard(mutex);
             if (auto may = may_recover(); !may) return may;
             const auto made = recovery_plan(state);
-            if (!made || made->token != token)
+            if (!made || !approves_recovery(token, *state.facts.record))
                 return refused(
                     spell(prompt, {"the plan id does not match the current plan; review it",
                                    StepAction{ActionKind::plan_recovery}}),

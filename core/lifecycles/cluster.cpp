@@ -7,6 +7,7 @@
 #include "core/facts/evidence.hpp"
 #include "core/facts/memory.hpp"
 #include "core/lifecycles/table.hpp"
+#include "core/rules/approval.hpp"
 #include "core/rules/backup/witness.hpp"
 #include "core/rules/intent.hpp"
 #include "core/rules/quorum.hpp"
@@ -129,6 +130,9 @@ RebuildLoss loss_by_backup(const Facts& facts) {
                             .backup = read ? std::optional(read->newest) : std::nullopt});
 }
 
+bool is_approved(const Facts& facts) {
+    return facts.approved_token && approves_recovery(*facts.approved_token, *facts.record);
+}
 // The rebuild that a person approved, or one that loses no acknowledged write and so needs no
 // approval.
 std::optional<Rebuild> approved_rebuild(const State& state) {
@@ -137,7 +141,7 @@ std::optional<Rebuild> approved_rebuild(const State& state) {
     if (!plan || facts.record->rebuild) return std::nullopt;
     if (survivor_is_scaled_away(*plan, *facts.desired)) return std::nullopt;
     const Survivor& best = plan->survivors.front();
-    const bool by_token = facts.approved_token && *facts.approved_token == plan->token;
+    const bool by_token = is_approved(facts);
     const bool free = rebuild_is_free(*plan, *facts.desired) && !is_copy(facts) &&
                       best.ordinal == facts.settings.self && facts.disk &&
                       facts.disk->last >= best.position && !sole_voter_is_starting(state);
@@ -200,7 +204,7 @@ Cause cause_of_loss(const State& state) {
     if (is_copy(state.facts))
         return {why + "; this cluster is a copy of " + state.facts.record->home,
                 {"to turn the copy into a separate cluster, run", recover}};
-    if (state.facts.approved_token && *state.facts.approved_token != plan->token)
+    if (state.facts.approved_token && !is_approved(state.facts))
         return {why + "; the current recovery plan is not the one that was approved",
                 {"review the new plan; run", recover}};
     const Facts& facts = state.facts;

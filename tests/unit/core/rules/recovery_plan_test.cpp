@@ -4,6 +4,7 @@
 
 #include <functional>
 
+#include "core/rules/approval.hpp"
 #include "core/rules/backoff.hpp"
 #include "core/rules/recovery_plan.hpp"
 #include "tests/unit/core/world.hpp"
@@ -42,6 +43,16 @@ TEST(RecoveryPlan, TheLongerLogWinsWithinATerm) {
 TEST(RecoveryPlan, TheLowestOrdinalWinsAmongEquals) {
     const auto plan = plan_recovery(two_of_three(at(3, 900), at(3, 900)));
     EXPECT_EQ(Ordinal{0}, plan->survivors.front().ordinal);
+}
+
+TEST(RecoveryPlan, AnApprovalOutlastsTheNewsThatASilentVolumeIsLost) {
+    const ClusterRecord silent = two_of_three(at(3, 900), at(3, 899));
+    ClusterRecord lost = silent, back = silent;
+    entry(lost, 2).claim = VolumeClaim::wants_admission;
+    entry(back, 2).surviving = at(3, 1);
+    EXPECT_TRUE(approves_recovery(plan_recovery(silent)->token, lost));
+    EXPECT_FALSE(approves_recovery(plan_recovery(silent)->token, back));
+    EXPECT_FALSE(approves_recovery(plan_recovery(lost)->token, silent));
 }
 
 TEST(RecoveryPlan, EverybodyIsASurvivorGoneOrSilent) {
