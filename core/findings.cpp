@@ -350,9 +350,13 @@ std::optional<Finding> of_space(const State& state) {
             return full("frees space: compacts the history");
         case SpacePhase::defragmenting: {
             const std::size_t all = state.members.size();
-            return full("frees space: defragments the members (" +
-                        to_string(std::min(space.defragmented.size() + 1, all)) + " of " +
-                        to_string(all) + ")");
+            Finding finding = full("frees space: defragments the members (" +
+                                   to_string(std::min(space.defragmented.size() + 1, all)) +
+                                   " of " + to_string(all) + ")");
+            finding.next_step.advice =
+                "wait. etcd defragments only when no snapshot is being read, so end any backup "
+                "tool or etcdctl snapshot save that hangs. To review the agents' decisions";
+            return finding;
         }
         case SpacePhase::disarming:
             return full("has freed space and is disarming the alarm");

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/facts/evidence.hpp"
+#include "core/facts/sizes.hpp"
 #include "core/lifecycles/table.hpp"
 #include "core/rules/content.hpp"
 #include "core/rules/space.hpp"
@@ -120,12 +121,17 @@ bool answers_are_new(const State& state) {
         return !probe.second.status.answers || probe.second.at >= state.space.retry_at;
     });
 }
+// An attempt blocks each member for as long as its file needs. They serve for longer in between.
+Span pause_between_attempts(const Facts& facts) {
+    const Span for_size = time_for_data(facts) * static_cast<std::int64_t>(facts.probes.size());
+    return std::min(minutes(1), std::max(facts.settings.policy.stability_window, for_size));
+}
 // Deleting keys raises the revision, and nothing else can while the alarm stands. How many pages
 // that freed, etcd reports only after its next write, which may take long.
 bool keys_were_deleted(const State& state) {
     return pages_have_room(state.facts) ||
            (newest_revision(state.facts) > state.space.compacting_at &&
-            state.now >= state.space.since + state.facts.settings.policy.hash_check_period);
+            state.now >= state.space.since + pause_between_attempts(state.facts));
 }
 
 // Starts over: work for an earlier alarm, or under another agent's lease, no longer counts.

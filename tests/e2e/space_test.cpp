@@ -182,6 +182,26 @@ TEST_F(LongSpace, AFullDatabaseTakesWritesAgainWithTheQuotaThatIsAdvised) {
     EXPECT_TRUE(writer().goes_on());
 }
 
+TEST_F(LongSpace, NoWriteIsRefusedWhileAnApiServerDoesNotCompact) {
+    if (ControlPlane::programs().empty())
+        GTEST_SKIP() << "no Kubernetes is built here: tools/kube-versions builds one";
+    form({.set = {"quota=64MiB"}});
+    const test::TempDir dir;
+    ControlPlane control_plane(dir.path());
+    control_plane.start_api_server(cluster(), {"--etcd-compaction-interval=0"});
+    cluster().await("its name in the status",
+                    [&] { return status_says("compacted by kube-apiserver"); });
+    // Twice the quota. The pace is that of the writer: ten of its puts for each MiB.
+    for (int i = 0; i < 128; ++i) {
+        const auto put =
+            cluster().serving_client()->put("one", std::string(value_bytes, 'x'), seconds(10));
+        const auto* refused = std::get_if<Refused>(&put);
+        ASSERT_FALSE(refused != nullptr && refused->refusal == Refusal::no_space) << i;
+        ASSERT_TRUE(writer().goes_on(10));
+    }
+    EXPECT_EQ(control_plane.kubectl({"create", "namespace", "shop"}).status, 0);
+}
+
 // A watch cache that fills itself again ends all its watches, and their informers list again.
 TEST_F(LongSpace, AnApiServerListsNothingAgainWhileTheMembersAreDefragmented) {
     if (ControlPlane::programs().empty()) GTEST_SKIP() << "no Kubernetes: run tools/kube-versions";

@@ -190,7 +190,7 @@ State waiting(Span span) {
 }
 
 TEST(Space, AWaitForAPersonEndsWhenTheRevisionShowsThatKeysWereDeleted) {
-    State state = waiting(Policy{}.hash_check_period);
+    State state = waiting(Policy{}.stability_window);
     EXPECT_EQ("none", moved(turn_space(state)));
     state.facts.probes[Ordinal{1}].status.revision = Revision{5001};
     EXPECT_EQ("B10 -> wanting", moved(turn_space(state)));
@@ -201,6 +201,15 @@ TEST(Space, AWaitForAPersonDoesNotEndAtEveryDeletion) {
     State state = waiting(seconds(1));
     state.facts.probes[Ordinal{1}].status.revision = Revision{5001};
     EXPECT_EQ("none", moved(turn_space(state)));
+}
+
+TEST(Space, ALargeDatabaseIsLeftAloneForAMinuteBetweenAttempts) {
+    for (const auto& [waited, move] : {std::pair(59, "none"), std::pair(60, "B10 -> wanting")}) {
+        State state = waiting(seconds(waited));
+        state.facts.space.largest_file = Bytes{8ULL << 30};
+        state.facts.probes[Ordinal{1}].status.revision = Revision{5001};
+        EXPECT_EQ(move, moved(turn_space(state)));
+    }
 }
 
 TEST(Space, IsWorkForTheAgentBesideTheLeader) {
