@@ -126,6 +126,17 @@ TEST_F(NamedClients, AreNeverLockedOutByAuthEnable) {
     EXPECT_EQ(as_administrator("etcdctl user list").out, "");
 }
 
+TEST_F(NamedClients, AuthenticationThatRefusesTheAgentsEndsTheClaimThatItHeals) {
+    cluster.scale(3);
+    cluster.await_steady(3);
+    as_administrator(
+        "etcdctl user add root:pw; etcdctl user grant-role root root; etcdctl auth enable");
+    cluster.await("a claim that fails", [&] {
+        return cluster.command({"status", "--verbose"}).out.find("\"it heals\": fails") !=
+               std::string::npos;
+    });
+}
+
 TEST_F(NamedClients, NeverGetMoreRightsThanTheCommandNames) {
     must({"client", "add", "k3s"});
     expect_refusal({"client", "add", "k3s", "--for", "etcdctl", "--prefix", "/k/"}, 5, "role root");

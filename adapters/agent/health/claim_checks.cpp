@@ -51,6 +51,11 @@ CheckOutcome check_own_certificates(const AgentConfig& config, etcd::Client& own
 CheckResult check_members(const AgentConfig& config, const Facts& facts) {
     CheckResult result{Check::members, Truth::unknown, config.self};
     result.what = "it has not read the members of etcd and the cluster record yet";
+    if (const ProbeFact* own = facts.probes.find(config.self); own && own->status.refuses_agents) {
+        result.truth = Truth::fails;  // that is a problem already, with its next step
+        result.what = "etcd's authentication refuses the agents, so no member can be replaced";
+        return result;
+    }
     if (!facts.own_list || !facts.record) return result;
     for (const ListedMember& member : facts.own_list->members) {
         const auto replica = ordinal_of(facts, member);
