@@ -594,21 +594,25 @@ void Outbox::acquired(const Command& command, const AcquireLease& acquire) {
                 return;
             }
             held_ = *fence;
-            renew_later();
+            renew_after(Span{ttl_.us / 3});
             ended({id, Done{}, LeaseGranted{*fence}});
         });
     });
 }
 
-void Outbox::renew_later() {
-    renew_timer_.set(Span{ttl_.us / 3}, [this] {
+// A renewal that fails on a slow disk is repeated while the lease lasts. Otherwise a repair would
+// stand still until the lease has expired.
+void Outbox::renew_after(Span pause) {
+    renew_timer_.set(pause, [this] {
         if (held_.value == 0) return;
         store_tasks_.run([this, fence = held_, ttl = ttl_] {
             auto renewed = store_.renew(fence, ttl);
-            return std::function<void()>([this, fence, renewed = std::move(renewed)] {
+            const bool lasts =
+                !renewed && renewed.error().kind != FailureKind::refused && still_fenced(fence);
+            return std::function<void()>([this, fence, lasts, renewed = std::move(renewed)] {
                 if (fence != held_) return;
-                if (renewed) {
-                    renew_later();
+                if (renewed || lasts) {
+                    renew_after(Span{ttl_.us / (renewed ? 3 : 20)});
                 } else {
                     held_ = Fence{};
                     hooks_.post(LeaseLost{fence, renewed.error().what});

@@ -85,7 +85,7 @@ class Outbox final : public OutboxPort {
     std::optional<Ordinal> replica_to_drain(const RemoveMember& remove) const;
     void etcd_exited(const ChildExit& exit);
     void acquired(const Command& command, const AcquireLease& acquire);
-    void renew_later();
+    void renew_after(Span pause);
     bool still_fenced(Fence fence) const;
     bool others_are_desired(const std::optional<Desired>& assumed) const;
 

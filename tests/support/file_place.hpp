@@ -8,7 +8,7 @@
 
 namespace quorate::test {
 
-class FileStore final : public RecordStore {
+class FileStore : public RecordStore {
   public:
     FileStore(machine::Layout layout, Ordinal self) : layout_(std::move(layout)), self_(self) {}
 

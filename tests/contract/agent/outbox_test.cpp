@@ -5,6 +5,7 @@
 
 #include <gtest/gtest.h>
 
+#include <atomic>
 #include <filesystem>
 
 #include "adapters/clock/clock.hpp"
@@ -25,6 +26,19 @@ Settings alone() {
     settings.addresses = {{"replica-0", "http://127.0.0.1:1", "http://127.0.0.1:1"}};
     return settings;
 }
+
+// Its first renewal gets no answer.
+struct SlowStore : test::FileStore {
+    using FileStore::FileStore;
+    Result<void> renew(Fence fence, Span ttl) override {
+        return ++renewals == 1 ? unknown("timed out", "") : FileStore::renew(fence, ttl);
+    }
+    Result<bool> holds(Fence fence, Span margin) override {
+        return lease_lasts ? Result<bool>(*lease_lasts) : FileStore::holds(fence, margin);
+    }
+    std::atomic<int> renewals = 0;
+    std::optional<bool> lease_lasts;
+};
 
 class OutboxChecks : public testing::Test {
   protected:
@@ -51,6 +65,14 @@ class OutboxChecks : public testing::Test {
         return std::get<LeaseGranted>(ended.result).fence;
     }
 
+    bool loses_lease_by_a_failed_renewal(bool lease_lasts) {
+        store_.lease_lasts = lease_lasts;
+        carry(AcquireLease{milliseconds(300)});
+        while (!lease_was_lost_ && store_.renewals < 2)
+            loop_.run_one(milliseconds(100));
+        return lease_was_lost_;
+    }
+
     static std::string refused(const CommandEnded& ended) {
         const auto* refused = std::get_if<Refused>(&ended.outcome);
         return refused == nullptr ? "" : refused->text;
@@ -67,7 +89,7 @@ class OutboxChecks : public testing::Test {
         config.paths.volume = dir_ / "volume";
         return config;
     }();
-    test::FileStore store_{layout_, Ordinal{0}};
+    SlowStore store_{layout_, Ordinal{0}};
     Loop loop_;
     Tasks tasks_{loop_, 1};
     Members members_{settings_, {"http://127.0.0.1:1", "http://127.0.0.1:1"}, {}};
@@ -81,6 +103,7 @@ class OutboxChecks : public testing::Test {
                    prober_,
                    {[this](const Observation& seen) {
                         if (const auto* ended = std::get_if<CommandEnded>(&seen)) outcome_ = *ended;
+                        lease_was_lost_ |= std::holds_alternative<LeaseLost>(seen);
                     },
                     [](Instant) {},
                     [](const std::string&) {},
@@ -93,6 +116,7 @@ class OutboxChecks : public testing::Test {
                     [](const Backup::Question&) {},
                     {}}};
     std::optional<CommandEnded> outcome_;
+    bool lease_was_lost_ = false;
     std::uint64_t last_ = 0;
 };
 
@@ -122,6 +146,14 @@ TEST_F(OutboxChecks, WithoutAuthorityNoMemberIsRemoved) {
     const Fence fence = acquire();
     const RemoveMember stale{Ordinal{0}, MemberId{7}, Fence{fence.value + 1}};
     EXPECT_EQ("this agent no longer holds the membership lease", refused(carry(stale)));
+}
+
+TEST_F(OutboxChecks, AFailedRenewalIsRepeatedWhileTheLeaseLasts) {
+    EXPECT_FALSE(loses_lease_by_a_failed_renewal(true));
+}
+
+TEST_F(OutboxChecks, AFailedRenewalEndsALeaseThatMayHaveExpired) {
+    EXPECT_TRUE(loses_lease_by_a_failed_renewal(false));
 }
 
 TEST_F(OutboxChecks, WhatWasSleptThroughIsNotCarriedOutAnyMore) {
