@@ -1,7 +1,5 @@
 #include "adapters/agent/agent.hpp"
 
-#include <malloc.h>
-
 #include <future>
 #include <utility>
 
@@ -22,6 +20,7 @@
 #include "adapters/agent/store_feed.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/loop.hpp"
+#include "adapters/base/memory.hpp"
 #include "adapters/base/random.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/config/etcd_arguments.hpp"
@@ -50,6 +49,7 @@ std::string journal_owner(const AgentConfig& config) {
 // than enough. Four keep nine replicas probed within a period when some of them hang.
 constexpr std::size_t probe_threads = 4;
 constexpr std::size_t command_threads = 3;
+constexpr std::uint64_t ticks_per_release = 10;  // of free memory
 
 EtcdKeys etcd_keys_of(const AgentConfig& config) {
     if (config.adopted) return config.adopted->keys();
@@ -250,6 +250,7 @@ class Agent {
             follow_state();  // indexes change without events; this shows them to people
             stop_.tick(inbox_.state(), outbox_.etcd_pid() != 0);
             reporter_.tick(inbox_.now());
+            if (++ticks_ % ticks_per_release == 0) release_free_memory();
             tick();
         });
     }
@@ -348,14 +349,12 @@ class Agent {
     StopRequest stop_;
     ControlPlane control_plane_;
     std::optional<Backup> backup_;
+    std::uint64_t ticks_ = 0;
     bool leaves_ = false;
     AgentResult ended_;
 };
 
 AgentResult start_and_run(AgentConfig config, Place& place) {
-    // The agent has thirty threads that mostly wait. With one malloc arena each, they would hold
-    // memory that none of them uses.
-    ::mallopt(M_ARENA_MAX, 2);
     process::raise_limit_of_open_files();
     const Paths paths = config.paths;
     for (const std::filesystem::path& file : {paths.etcd_log, paths.lock}) {

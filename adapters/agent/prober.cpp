@@ -15,6 +15,12 @@ constexpr Span short_period = milliseconds(200);
 // context, which at the short period costs a tenth of a core.
 constexpr int unanswered_when_down = 25;
 
+// A member's storage version follows the cluster's within seconds [etcd v3.6.16
+// etcdserver/server.go monitorVersionInterval]. After that, only the size of its file changes
+// without an entry in the log, by a defragmentation.
+constexpr int idle_probes_until_rest = 10;
+constexpr int short_probes_in_a_row_max = 9;
+
 // A member that is idle is not asked again.
 std::optional<StorageStatus> storage_of(etcd::Client& client, const MemberStatus& status,
                                         const MemberStatus& before, Span deadline) {
@@ -128,6 +134,19 @@ void Prober::note_answer_time(Span took) {
     slowest_answer_ = std::max(took, Span{slowest_answer_.us / 100 * 99});
 }
 
+// An alarm, a change of membership and the start of a member all add an entry to the log, which
+// this replica's member applies too. Until then a read shows whether another member still serves.
+bool Prober::is_at_rest(Ordinal other) const {
+    const Target& target = targets_.at(other.value);
+    const auto own = latest_.find(settings_.self.value);
+    const auto theirs = latest_.find(other.value);
+    if (own == latest_.end() || theirs == latest_.end() || !target.posted) return false;
+    const MemberStatus& last = theirs->second;
+    return idle_probes_ == idle_probes_until_rest &&
+           target.short_probes < short_probes_in_a_row_max && last.serves && !last.refuses_agents &&
+           !last.alarm_nospace && last.applied == own->second.applied;
+}
+
 void Prober::ask(Ordinal ordinal) {
     Target& target = targets_[ordinal.value];
     if (target.under_way) {
@@ -138,11 +157,17 @@ void Prober::ask(Ordinal ordinal) {
     if (own && !own_runs_) return answered(ordinal, MemberStatus{}, std::nullopt);
     target.under_way = true;
     const auto last = latest_.find(ordinal.value);
-    tasks_.run([this, ordinal, own, deadline = deadline(), asked = clock::since_boot(),
+    const bool is_short = !own && is_at_rest(ordinal);
+    target.short_probes = is_short ? target.short_probes + 1 : 0;
+    tasks_.run([this, ordinal, own, is_short, deadline = deadline(), asked = clock::since_boot(),
                 listed_at = target.posted_list ? std::optional(target.listed_at) : std::nullopt,
                 before = last == latest_.end() ? MemberStatus{} : last->second] {
         auto client = members_.client(ordinal);
-        MemberStatus status = client->status(deadline);
+        // Both probes share the deadline, so that silence is posted no later for the short one.
+        const Span short_deadline{deadline.us / 10};
+        const bool is_unchanged = is_short && client->serves_as(before, short_deadline);
+        const Span used = is_short ? std::min(short_deadline, clock::since_boot() - asked) : Span{};
+        MemberStatus status = is_unchanged ? before : client->status(Span{deadline.us - used.us});
         if (!status.answers && members_.turn(ordinal)) {
             client = members_.client(ordinal);
             status = client->status(deadline);
@@ -215,6 +240,14 @@ void Prober::answered(Ordinal ordinal, MemberStatus status, std::optional<Member
         post_(MembersSeen{*list});
     }
     if (std::exchange(target.again, false)) ask(ordinal);
+    if (ordinal != settings_.self) return;
+    const bool is_idle = status.serves && before.serves && status.applied == before.applied;
+    const bool was_at_rest = idle_probes_ == idle_probes_until_rest;
+    idle_probes_ = is_idle ? std::min(idle_probes_ + 1, idle_probes_until_rest) : 0;
+    // The short probes of this period cannot show what the new entries have changed.
+    if (was_at_rest && !is_idle)
+        for (const auto& [other, its_target] : targets_)
+            if (its_target.short_probes > 0) ask(Ordinal{other});
 }
 
 bool Prober::due(const Target& target, const MemberStatus& status) const {

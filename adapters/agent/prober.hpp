@@ -56,7 +56,8 @@ class Prober {
         std::optional<MemberList> posted_list;
         LogIndex listed_at;  // what the member had applied before its list was last read
         Instant posted_at;
-        int unanswered = 0;  // probes in a row; the extra probes of expect_change() do not count
+        int unanswered = 0;    // probes in a row; the extra probes of expect_change() do not count
+        int short_probes = 0;  // in a row, up to the present one
         bool under_way = false;
         bool again = false;
         bool outdated = false;  // the present probe began too early
@@ -66,6 +67,7 @@ class Prober {
     void ask_often(Ordinal ordinal, int times);
     Span deadline() const;
     void note_answer_time(Span took);
+    bool is_at_rest(Ordinal other) const;
     void ask(Ordinal ordinal);
     void answered(Ordinal ordinal, MemberStatus status, std::optional<MemberList> list);
     void was_silent(Ordinal ordinal);
@@ -87,6 +89,7 @@ class Prober {
     Names* names_;
     std::function<bool(Ordinal)> machine_is_away_;
     bool own_runs_ = false;
+    int idle_probes_ = 0;  // in a row, in which this replica's member served and applied nothing
     std::map<std::uint32_t, Target> targets_;
     std::map<std::uint32_t, MemberStatus> latest_;
 };

@@ -6,6 +6,7 @@
 
 #include "adapters/backup/prune.hpp"
 #include "adapters/base/files.hpp"
+#include "adapters/base/memory.hpp"
 #include "adapters/base/warn.hpp"
 #include "adapters/clock/clock.hpp"
 #include "core/rules/backup/reading.hpp"
@@ -90,6 +91,7 @@ BackupEvent ContinuousBackup::run(BackupTask task) {
 std::optional<BackupOutcome> ContinuousBackup::carry_out(BackupTask task) {
     switch (task) {
         case BackupTask::pause:
+            release_free_memory();
             if (store_task_.is_open())
                 store_task_.await(one_pause);
             else
@@ -179,6 +181,7 @@ BackupOutcome ContinuousBackup::read_member() {
                               {FailureKind::unavailable, what, origin.member});
     };
     if (is_other_cluster(tail_->snapshot().origin, origin)) return BackupOutcome::other_cluster;
+    release_free_memory();  // of the last read, which may have been many megabytes
     const Span during = stop_requested_ != 0 ? last_read : one_read;
     const Instant began = clock::since_boot();
     const Instant read_from = clock::wall();

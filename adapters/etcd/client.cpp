@@ -7,6 +7,7 @@
 #include "adapters/etcd/auth_status.hpp"
 #include "adapters/etcd/changes.hpp"
 #include "adapters/etcd/compaction.hpp"
+#include "adapters/etcd/handshake.hpp"
 #include "adapters/etcd/methods.hpp"
 #include "adapters/etcd/peer_http.hpp"
 #include "adapters/etcd/snapshot_file.hpp"
@@ -180,6 +181,7 @@ struct Client::Wire {
     std::unique_ptr<Link> link;
     std::optional<Url> peer_url;
     std::optional<Tls> peer_tls;
+    std::unique_ptr<Handshake> handshake = std::make_unique<Handshake>();
 };
 
 // --- Client ----------------------------------------------------------------------------------
@@ -218,6 +220,15 @@ MemberStatus Client::status(Span deadline) {
     member.refuses_agents = refuses_user(read);
     member.serves = member.refuses_agents || std::holds_alternative<pb::RangeResponse>(read);
     return member;
+}
+
+bool Client::serves_as(const MemberStatus& before, Span deadline) {
+    const auto answer = linearizable_read(*wire_->link, deadline_after(deadline));
+    const auto* read = std::get_if<pb::RangeResponse>(&answer);
+    return read != nullptr && MemberId{read->header().member_id()} == before.member_id &&
+           ClusterId{read->header().cluster_id()} == before.cluster_id &&
+           Term{read->header().raft_term()} == before.term &&
+           Revision{read->header().revision()} == before.revision;
 }
 
 // No call returns the compact revision. A watch from revision 1 would, but a member that was never
@@ -269,6 +280,10 @@ Answer<Done> Client::reach_peer_port(ClusterId cluster_id, Span deadline,
 
 Answer<Done> Client::read_as_new_client(Span deadline) {
     return done(linearizable_read(*wire_->link->another(), deadline_after(deadline)));
+}
+
+bool Client::takes_new_connection(Span deadline) {
+    return wire_->handshake->succeeds(wire_->link->url(), wire_->link->tls(), deadline);
 }
 
 Answer<Revision> Client::committed_revision(Span deadline) {

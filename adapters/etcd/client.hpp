@@ -88,11 +88,16 @@ class Client {
     // Never fails: `answers` and `serves` are false when that part was not answered in time. The
     // alarms are those of the whole cluster, as this member knows them.
     MemberStatus status(Span deadline);
+    // True if the member still serves, with the ids, the term and the revision of `before`. One
+    // call, where status() takes two.
+    bool serves_as(const MemberStatus& before, Span deadline);
     // What this member's own keys show; the other fields are left empty. `known`: the compact
     // revision of an earlier answer, with which three reads suffice. `newest`: its revision.
     Answer<StorageStatus> storage(Revision known, Revision newest, Span deadline);
     // A linearizable read over a new connection, which is closed afterwards.
     Answer<Done> read_as_new_client(Span deadline);
+    // Cheaper, but false has no cause and proves nothing (handshake.hpp).
+    bool takes_new_connection(Span deadline);
     // By a linearizable read: no write that was acknowledged before the call has a later revision.
     Answer<Revision> committed_revision(Span deadline);
     // Each opens a new connection to that port and asks something that needs no quorum. A member of

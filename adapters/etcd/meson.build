@@ -17,6 +17,7 @@ etcd_wire = static_library('etcd_wire', etcd_generated,
 adapters_etcd = static_library('adapters_etcd',
   'changes.cpp', 'client.cpp', 'compaction.cpp',
   'errors.cpp',
+  'handshake.cpp',
   'link.cpp',
   'peer_http.cpp',
   'snapshot_file.cpp',
@@ -31,4 +32,4 @@ adapters_etcd = static_library('adapters_etcd',
   include_directories: root,
   cpp_args: ['-isystem', meson.project_build_root()],
   link_with: [etcd_wire, adapters_clock, adapters_files, adapters_http],
-  dependencies: [light, protobuf, grpcpp, threads], override_options: together)
+  dependencies: [light, protobuf, grpcpp, openssl, threads], override_options: together)

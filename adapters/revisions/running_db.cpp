@@ -1,6 +1,5 @@
 #include "adapters/revisions/running_db.hpp"
 
-#include <malloc.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -10,6 +9,7 @@
 #include <thread>
 #include <unordered_set>
 
+#include "adapters/base/memory.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/disk/checksum.hpp"
 #include "adapters/disk/examine.hpp"
@@ -19,13 +19,14 @@
 namespace quorate::revisions {
 namespace {
 
-// A part takes about a millisecond. etcd commits every 100 ms, and at once after a deletion.
-constexpr std::uint64_t part_size_max = 2 << 20;
+// A part takes less time than a put. etcd commits every 100 ms, and at once after a deletion.
+constexpr std::uint64_t part_size_max = 256 << 10;
 constexpr int overwritten_in_a_row_max = 1000;
 constexpr int compactions_meanwhile_max = 4;
 constexpr Span commit_patience = seconds(3);
 // A tenth of a core that others want too. With less, a busy machine would delay each repair.
 constexpr int reader_niceness = 10;
+constexpr Span busy_yield_min = milliseconds(2);  // etcd needs less for a put
 
 class RunningDb {
   public:
@@ -144,7 +145,18 @@ class RunningDb {
                 see(record, seen.insert(record.key).second && !record.deletes);
             if (read == disk::PartRead::all) return {};
             next.before = std::move(oldest);
+            let_others_run();
         }
+    }
+
+    // A low priority does not keep a woken thread of etcd from waiting for a whole time slice. On a
+    // busy machine each yield costs one, so the work then goes on for as long as the yield took.
+    void let_others_run() {
+        const Instant before = clock::since_boot();
+        if (before < yields_at_) return;
+        std::this_thread::yield();
+        const Instant after = clock::since_boot();
+        if (after - before > busy_yield_min) yields_at_ = after + (after - before);
     }
 
     // Calls `begin` before each attempt. Only bucket `key` is large enough to read less next time.
@@ -162,6 +174,7 @@ class RunningDb {
 
     disk::File file_;
     std::stop_token stop_;
+    Instant yields_at_;
 };
 
 Result<RunningDb> open_when_at(const std::filesystem::path& data, Revision at,
@@ -184,7 +197,7 @@ auto at_low_priority(const std::filesystem::path& data, Work work) {
                               ::setpriority(PRIO_PROCESS, static_cast<id_t>(::gettid()),
                                             reader_niceness);
                               auto result = work();
-                              ::malloc_trim(0);
+                              release_free_memory();
                               return result;
                           })
             .get();

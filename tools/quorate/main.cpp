@@ -5,6 +5,7 @@
 #include <cstdlib>
 
 #include "adapters/base/deleted_on_signal.hpp"
+#include "adapters/base/memory.hpp"
 #include "tools/cli/command_line.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/cli/umask.hpp"
@@ -60,6 +61,7 @@ void add_verbs(const quorate::cli::Verb& program) {
 
 int main(int argc, char** argv) {
     using namespace quorate::cli;
+    quorate::keep_little_free_memory();
     use_private_umask();
     quorate::delete_temporary_files_on_signals(erase_transient_line);
     show_transfers();

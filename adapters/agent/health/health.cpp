@@ -24,6 +24,8 @@ constexpr std::size_t sync_times_kept = 12;
 constexpr Span oom_is_shown_for = hours(1);
 constexpr Span check_is_slow_after = seconds(2);
 constexpr Span connection_deadline = seconds(3);
+// Short, because a read follows if it fails. It takes a few milliseconds.
+constexpr Span handshake_deadline = milliseconds(250);
 // One or two may fail on a busy machine, or while certificates are replaced.
 constexpr int failed_connections_max = 3;
 
@@ -113,8 +115,13 @@ void Health::check(const State& state) {
     // An idle cluster gets no writes from its agents, so only a new generation is tried with one.
     const bool tries_write = passed_round_ != round_ && running_rollout(state.facts) != nullptr &&
                              state.facts.settings.generation == state.facts.record->operation->id;
+    // A read has just succeeded over the open connection, so only a new one is in question.
+    const auto own = prober_.latest().find(config_.self.value);
+    const bool reads = own != prober_.latest().end() && own->second.serves &&
+                       !own->second.refuses_agents && !run_.authentication &&
+                       run_.failed_connections == 0 && running_rollout(state.facts) == nullptr;
     checking_for_ = Span{};
-    tasks_.run([this, has_served, full, tries_write, pid = run_.pid, round = round_] {
+    tasks_.run([this, has_served, full, reads, tries_write, pid = run_.pid, round = round_] {
         const std::filesystem::path member = config_.paths.volume / "etcd" / "member";
         const std::filesystem::path wal = disk::running_wal_of({config_.paths.volume});
         Findings found;
@@ -131,11 +138,14 @@ void Health::check(const State& state) {
             std::error_code error;
             const std::filesystem::space_info space = std::filesystem::space(member, error);
             if (!error) found.disk_free = Bytes{space.available};
-            found.read = members_.client(config_.self)->read_as_new_client(connection_deadline);
+            const auto client = members_.client(config_.self);
+            found.read = reads && client->takes_new_connection(handshake_deadline)
+                             ? Done{}
+                             : client->read_as_new_client(connection_deadline);
             if (!std::holds_alternative<Done>(*found.read))
                 found.files = process::open_files_of(pid);
             else if (tries_write)
-                found.write = members_.client(config_.self)->commit_no_op(connection_deadline);
+                found.write = client->commit_no_op(connection_deadline);
         }
         return std::function<void()>([this, pid, found = std::move(found)] {
             checking_for_.reset();

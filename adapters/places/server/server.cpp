@@ -1,6 +1,5 @@
 #include "adapters/places/server/server.hpp"
 
-#include <malloc.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 
@@ -361,7 +360,6 @@ class Server {
 
 Result<ServerEnd> run_server(const machine::Layout& layout, const std::filesystem::path& hosts_file,
                              const PrintLine& print_line) {
-    ::mallopt(M_ARENA_MAX, 2);  // its threads mostly wait
     QUORATE_TRY(machine::ensure_socket_directory(layout));
     QUORATE_TRY(end_leftover_agents(layout));
     const LocalServer local = QUORATE_TRY(read_local_server(layout));

@@ -5,6 +5,7 @@
 
 #include <atomic>
 
+#include "adapters/http/client.hpp"
 #include "tests/support/etcd.hpp"
 
 namespace quorate::agent {
@@ -61,6 +62,69 @@ TEST(Prober, AnExpectedChangeIsSeenBeforeTheNextPeriod) {
     EXPECT_TRUE(sees_a_write([&] { prober.expect_change(prober.latest().at(0).member_id); }));
     prober.stop();
     tasks.stop();
+}
+
+// Three idle members, and the prober of the first when it has come to rest.
+struct ProberAtRest : testing::Test {
+    static Settings settings_of(etcd::test::Cluster& cluster) {
+        Settings settings;
+        for (std::size_t i = 0; i < cluster.size(); ++i)
+            settings.addresses.push_back({cluster.at(i).name(), cluster.at(i).endpoint().peer_url,
+                                          cluster.at(i).endpoint().client_url});
+        settings.policy.probe_period = settings.policy.heartbeat_period = hours(1);
+        return settings;
+    }
+    ProberAtRest() {
+        prober.own_runs(true);
+        prober.probe({Ordinal{0}, Ordinal{1}});
+        EXPECT_TRUE(test::eventually([&] {
+            const int before = status_calls();
+            probe_both();
+            return status_calls() == before;
+        }));
+    }
+    ~ProberAtRest() override {
+        prober.stop();
+        tasks.stop();
+    }
+    // The one thread takes its work in order, and an answer may add one more probe.
+    void probe_both() {
+        for (const Ordinal replica : {Ordinal{1}, Ordinal{0}})
+            prober.ask_now(replica);
+        for (int round = 0; round < 2; ++round) {
+            tasks.run([&] { return std::function<void()>([&] { loop.stop(); }); });
+            loop.run();
+        }
+    }
+    // Of the second member, by its own count.
+    int status_calls() {
+        const std::string page =
+            http::fetch({cluster.at(1).endpoint().client_url + "/metrics"}, etcd::test::patience)
+                ->body;
+        const std::size_t line = page.find("grpc_server_started_total{grpc_method=\"Status\"");
+        return std::stoi(page.substr(page.find(' ', line)));
+    }
+
+    etcd::test::Cluster cluster{{.size = 3, .wire = etcd::test::Wire::plain, .arguments = {}}};
+    const Settings settings = settings_of(cluster);
+    Loop loop;
+    Tasks tasks{loop, 1};
+    Members members{settings, cluster.at(0).endpoint(), {}};
+    Prober prober{loop, tasks, members, settings, [](const Observation&) {}};
+};
+
+TEST_F(ProberAtRest, SeesInTheNextProbeThatAMemberIsGone) {
+    cluster.at(1).kill();
+    probe_both();
+    EXPECT_FALSE(prober.latest().at(1).answers);
+}
+
+TEST_F(ProberAtRest, SeesInTheNextProbeAnEntryThatMakesNoRevision) {
+    const LogIndex before = prober.latest().at(1).applied;
+    etcd::test::must(cluster.at(1).client().commit_no_op(etcd::test::patience));
+    ASSERT_TRUE(cluster.at(0).client().status(etcd::test::patience).serves);
+    probe_both();
+    EXPECT_GT(prober.latest().at(1).applied, before);
 }
 
 TEST(Prober, AMemberThatStaysDownIsProbedOnceAPeriod) {

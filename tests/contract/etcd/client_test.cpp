@@ -300,6 +300,31 @@ TEST(Create, AnAddressLeadsOnlyToTheServerThatProvesToBeTheHost) {
     EXPECT_FALSE(answers("q-1.q-headless.db")) << "and not this one";
 }
 
+TEST(NewConnection, IsTakenOnlyWhileTheFilesSuitTheMember) {
+    Cluster cluster({.size = 1, .wire = Wire::tls, .arguments = {}});
+    const auto mine = cluster.dir() / "mine", other = cluster.dir() / "other";
+    ASSERT_TRUE(pki::ensure_pki(other, {"127.0.0.1"}));
+    std::filesystem::copy(cluster.dir() / "pki", mine);
+    Tls tls{mine / "ca.crt", mine / "client.crt", mine / "client.key"};
+    const auto client = Client::create(cluster.at(0).endpoint(), tls).value();
+    const auto is_taken_with = [&](const std::filesystem::path& from,
+                                   const std::vector<std::string>& names) {
+        for (const std::string& name : names) {
+            std::filesystem::remove(mine / name);
+            std::filesystem::copy_file(from / name, mine / name);
+        }
+        return client->takes_new_connection(patience);
+    };
+    for (const std::vector<std::string>& names :
+         {std::vector<std::string>{"ca.crt"}, {"client.crt", "client.key"}}) {
+        EXPECT_FALSE(is_taken_with(other, names)) << names[0];
+        EXPECT_TRUE(is_taken_with(cluster.dir() / "pki", names)) << names[0];
+    }
+    tls.server_name = "another.name";
+    EXPECT_FALSE(
+        Client::create(cluster.at(0).endpoint(), tls).value()->takes_new_connection(patience));
+}
+
 TEST(Create, RenewedCertificatesAreSeenWithoutANewClient) {
     Cluster cluster({.size = 1, .wire = Wire::tls, .arguments = {}});
     const auto mine = cluster.dir() / "mine";
