@@ -276,8 +276,10 @@ Result<NewSnapshot> take_snapshot(etcd::Client& member, const Origin& origin,
     const auto saved = member.snapshot(raw.path(), transfer_deadline);
     if (!std::holds_alternative<Bytes>(saved))
         return tl::unexpected(failure_of(saved, origin.member));
-    return put_snapshot(raw.path(), &member, std::move(manifest), store, protection, before,
-                        differs_at, data);
+    auto taken = put_snapshot(raw.path(), &member, std::move(manifest), store, protection, before,
+                              differs_at, data);
+    empty_gradually(raw.path());
+    return taken;
 }
 
 Result<NewSnapshot> take_snapshot(const fs::path& db, const Origin& origin,

@@ -166,6 +166,7 @@ Result<bool> TailWriter::read_back(store::ObjectStore& store,
         const Scratch db(scratch_path(workplace, "base"));
         QUORATE_TRY(fetch_snapshot(store, snapshot_, db.path()));
         auto log = QUORATE_TRY(revisions::read_log_hash(db.path()));
+        empty_gradually(db.path());
         unread_->log = std::move(log);
         unread_->reached = snapshot_.content.revision;
     }

@@ -7,6 +7,13 @@
 #include <utility>
 
 namespace quorate {
+namespace {
+
+// etcd may be on the same disk, and its syncs wait behind all that is queued there. A disk takes
+// this much in about the time of one sync.
+constexpr std::size_t flushed_at_once = 512 << 10;
+
+}  // namespace
 
 int create_private_file(const std::filesystem::path& path) {
     constexpr int flags = O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC;
@@ -38,6 +45,14 @@ Result<void> FileWriter::write(std::string_view bytes) {
         if (written < 0 && errno == EINTR) continue;
         if (written < 0) return failed("write", errno, beside_);
         bytes.remove_prefix(static_cast<std::size_t>(written));
+        unflushed_ += static_cast<std::size_t>(written);
+        if (unflushed_ < flushed_at_once) continue;
+        unflushed_ = 0;
+        // An error of the medium is reported once, so a later fsync would not show it.
+        constexpr unsigned how = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE;
+        if (::sync_file_range(file_.get(), 0, 0, how) != 0 && errno != ENOSYS && errno != EPERM &&
+            errno != EINVAL && errno != EOPNOTSUPP)
+            return failed("write", errno, beside_);
     }
     return {};
 }

@@ -27,6 +27,7 @@ class FileWriter {
     FileWriter(const FileWriter&) = delete;
     FileWriter& operator=(const FileWriter&) = delete;
 
+    // A large file reaches the medium while it is written, and this waits for that.
     Result<void> write(std::string_view bytes);
     Result<void> finish();
     // Without waiting for the medium, for a file that can be made again.
@@ -39,6 +40,7 @@ class FileWriter {
     std::filesystem::path beside_;
     DeletedOnSignal on_signal_;
     FileDescriptor file_;
+    std::size_t unflushed_ = 0;  // bytes
     bool finished_ = false;
 };
 

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <csignal>
 #include <system_error>
 #include <tuple>
 
@@ -166,6 +167,27 @@ void keep_private(const std::filesystem::path& directory) {
         if (fs::is_regular_file(status))
             fs::permissions(entry->path(), fs::perms::group_all | fs::perms::others_all,
                             fs::perm_options::remove, ignored);
+    }
+}
+
+void empty_gradually(const fs::path& path) {
+    constexpr off_t step = 4 << 20;
+    struct stat found {};
+    if (::lstat(path.c_str(), &found) != 0) return;
+    if (S_ISDIR(found.st_mode))
+        for (const std::string& name : names_in(path).value_or(std::vector<std::string>()))
+            empty_gradually(path / name);
+    if (!S_ISREG(found.st_mode) || found.st_size <= step) return;
+    const FileDescriptor file(::open(path.c_str(), O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+    // Only the sole user of a file gets a lease, and SIGURG ends no process (fcntl(2)).
+    if (::fstat(file.get(), &found) != 0 || found.st_nlink != 1 ||
+        ::fcntl(file.get(), F_SETSIG, SIGURG) != 0 || ::fcntl(file.get(), F_SETLEASE, F_WRLCK) != 0)
+        return;
+    ::fcntl(file.get(), F_SETLEASE, F_UNLCK);
+    // A sparse file may claim any size.
+    for (off_t left = std::min<off_t>(found.st_size, found.st_blocks * 512); left > 0;) {
+        left -= std::min(left, step);
+        if (::ftruncate(file.get(), left) != 0 || ::fsync(file.get()) != 0) return;
     }
 }
 

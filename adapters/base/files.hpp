@@ -80,6 +80,12 @@ void keep_private(const std::filesystem::path& directory);
 // Deletes it with all that is below. It may be missing, and another process may delete it too.
 Result<void> remove_tree(const std::filesystem::path& directory);
 
+// Call it before deleting what may be large, on a disk that etcd may use. Empties this file, or
+// those below this directory, a few MiB at a time: a file system that discards freed blocks holds
+// up all syncs meanwhile, for tenths of a second for each GiB. Leaves alone what is small, has
+// another name, is open, or cannot be changed.
+void empty_gradually(const std::filesystem::path& path);
+
 // Names in a directory, sorted; none when the directory is missing. Without lost+found, which the
 // file system itself creates in its root.
 Result<std::vector<std::string>> names_in(const std::filesystem::path& directory);

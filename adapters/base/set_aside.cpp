@@ -142,6 +142,7 @@ Result<std::vector<Kept>> kept_in(const fs::path& folder, const std::string& pre
 Result<void> delete_kept(const fs::path& path) {
     const fs::path doomed = path.string() + std::string(doomed_suffix);
     if (auto moved = move_durably(path, doomed); !moved && present(path)) return moved;
+    empty_gradually(doomed);
     return remove_tree(doomed);
 }
 

@@ -27,6 +27,21 @@ TEST(Scratch, DeletesWhatAKilledCommandLeftAndNothingThatAPersonNamed) {
     EXPECT_TRUE(fs::exists(cluster));
 }
 
+TEST(EmptyGradually, ChangesNoFileThatCanStillBeRead) {
+    const test::TempDir dir;
+    constexpr std::size_t size = 9 << 20;
+    fs::create_directory(dir / "doomed");
+    for (const char* name : {"doomed/alone", "doomed/open", "linked", "named"})
+        std::ofstream(dir / name) << std::string(size, 'x');
+    fs::create_hard_link(dir / "linked", dir / "doomed/hard");
+    fs::create_symlink(dir / "named", dir / "doomed/soft");
+    const std::ifstream reader(dir / "doomed/open");
+    empty_gradually(dir / "doomed");
+    EXPECT_EQ(fs::file_size(dir / "doomed/alone"), 0U);
+    for (const char* name : {"doomed/open", "linked", "named"})
+        EXPECT_EQ(fs::file_size(dir / name), size) << name;
+}
+
 TEST(Scratch, LeavesWhatACommandInAnotherContainerUses) {
     const test::TempDir dir;
     const fs::path used = dir / ("quorate-snapshot-" + no_process + ".scratch.a1B2c3");
