@@ -8,40 +8,71 @@
 
 #include "core/facts/sizes.hpp"
 #include "tests/contract/disk/files.hpp"
+#include "tests/e2e/support/control_plane.hpp"
 #include "tests/e2e/support/lifecycle.hpp"
+#include "tests/support/environment.hpp"
 
 namespace quorate::e2e {
 namespace {
 
 const std::string value = "the bytes that are going to change";
 
-// QUORATE_E2E_MIB sets another size.
 struct Large : Lifecycle {
-    void form_large(std::vector<std::string> settings = {}) {
-        const char* given = std::getenv("QUORATE_E2E_MIB");
-        const int mib =
-            given ? std::stoi(given) : 2 * static_cast<int>(etcd_hashes_up_to.value >> 20);
-        settings.insert(settings.end(), {"quota=12GiB", "snapshot_count=20"});
-        form({.set = settings});
+    void form_large(Cluster::Options options = {},
+                    int mib = 2 * static_cast<int>(etcd_hashes_up_to.value >> 20)) {
+        options.set.insert(options.set.end(), {"quota=12GiB", "snapshot_count=20"});
+        form(options);
         cluster().put("to-be-changed", value);
-        for (int i = 0; i < mib; ++i)
-            cluster().put("large/" + std::to_string(i), std::string(1U << 20, 'x'));
         for (const int ordinal : {0, 1, 2})
             cluster().await_committed(ordinal, "to-be-changed");
+        const auto client = cluster().client(cluster().leader());
+        const std::string large(1U << 20, 'x');
+        for (int i = 0; i < mib; ++i)
+            if (const std::string key = "large/" + std::to_string(i);
+                !std::holds_alternative<Revision>(client->put(key, large, seconds(30))))
+                cluster().put(key, large);
     }
     // etcd has mapped the file, so it serves the new value at once. False: it is not in the file.
     bool change_value(int ordinal) {
+        constexpr std::uint64_t searched = 64 << 20;  // the value was written first
         const std::filesystem::path db = disk::db_of(cluster().disk(ordinal));
         std::ifstream file(db, std::ios::binary);
         std::string page(4096, '\0');
         bool found = false;
-        for (std::uint64_t offset = 0; file.read(page.data(), std::ssize(page));
-             offset += page.size())
+        for (std::uint64_t offset = 0;
+             offset < searched && file.read(page.data(), std::ssize(page)); offset += page.size())
             if (const std::size_t at = page.find(value); at != std::string::npos) {
                 disk::overwrite(db, offset + at, "THE");
                 found = true;
             }
         return found;
+    }
+    void lose_volume(int ordinal) {
+        const pid_t etcd = cluster().etcd_pid(ordinal);
+        std::filesystem::rename(cluster().volume(ordinal) / "etcd",
+                                cluster().volume(ordinal) / "lost");
+        ::kill(etcd, SIGKILL);
+    }
+    // Call it while the replica has no data. Its agent is frozen from the start of its etcd until
+    // the value is changed. The learner is not promoted meanwhile, since the record does not show
+    // yet that it has run. Returns its member id.
+    std::string change_value_of_next_learner(int ordinal) {
+        const pid_t agent = cluster().agent_pid(ordinal);
+        const auto given_up = std::chrono::steady_clock::now() + patience;
+        while (!std::filesystem::exists(cluster().volume(ordinal) / "etcd/member") &&
+               std::chrono::steady_clock::now() < given_up)
+            std::this_thread::yield();  // a poll could come after the learner's first answer
+        ::kill(agent, SIGSTOP);
+        const std::string learner = cluster().member_id(ordinal);
+        cluster().await("its data", [&] {
+            return cluster().client(ordinal)->status(seconds(1)).learner && change_value(ordinal);
+        });
+        ::kill(agent, SIGCONT);
+        return learner;
+    }
+    bool a_learner_has_differed() {
+        return cluster().command({"explain", "--last", "2000"}).out.find("(H27 ") !=
+               std::string::npos;
     }
     // By etcd's own count, since the start of that member.
     int hashes_by(int ordinal) {
@@ -64,7 +95,7 @@ struct Large : Lifecycle {
 };
 
 TEST_F(Large, AVoterWithOneWrongValueIsReplacedAndNoMemberHashes) {
-    form_large({"slowest_rate=1024GiB"});
+    form_large({.set = {"slowest_rate=1024GiB"}});
     const int wrong = follower(), leader = cluster().leader();
     const std::string id = cluster().member_id(wrong);
     const int before = hashes_by(leader);
@@ -75,7 +106,7 @@ TEST_F(Large, AVoterWithOneWrongValueIsReplacedAndNoMemberHashes) {
 }
 
 TEST_F(Large, AVoterWhoseAgentHangsHashesItsOwnContent) {
-    form_large({"slowest_rate=1024GiB"});
+    form_large({.set = {"slowest_rate=1024GiB"}});
     const int wrong = follower();
     const std::string id = cluster().member_id(wrong);
     const pid_t agent = cluster().agent_pid(wrong);
@@ -87,29 +118,13 @@ TEST_F(Large, AVoterWhoseAgentHangsHashesItsOwnContent) {
     expect_right_value(wrong);
 }
 
-// The learner's own agent is frozen from the start of its etcd until the value is changed. It is
-// not promoted meanwhile, since the record does not show yet that it has run.
 TEST_F(Large, ALearnerWithOneWrongValueIsNotPromoted) {
-    form_large({"hash_check_period=1h"});
+    form_large({.set = {"hash_check_period=1h"}});
     const int lost = follower();
-    const pid_t agent = cluster().agent_pid(lost);
-    const std::filesystem::path data = cluster().volume(lost) / "etcd";
-    const pid_t etcd = cluster().etcd_pid(lost);
-    std::filesystem::rename(data, cluster().volume(lost) / "lost");
-    ::kill(etcd, SIGKILL);
-    const auto given_up = std::chrono::steady_clock::now() + std::chrono::minutes(5);
-    while (!std::filesystem::exists(data / "member") && std::chrono::steady_clock::now() < given_up)
-        std::this_thread::yield();  // a poll could come after the learner's first answer
-    ::kill(agent, SIGSTOP);
-    const std::string learner = cluster().member_id(lost);
-    cluster().await("its data", [&] {
-        return cluster().client(lost)->status(seconds(1)).learner && change_value(lost);
-    });
-    ::kill(agent, SIGCONT);
-    cluster().await_replaced(lost, learner);
+    lose_volume(lost);
+    cluster().await_replaced(lost, change_value_of_next_learner(lost));
     expect_right_value(lost);
-    EXPECT_NE(cluster().command({"explain", "--last", "2000"}).out.find("(H27 "),
-              std::string::npos);
+    EXPECT_TRUE(a_learner_has_differed());
 }
 
 TEST_F(Large, ARestartMakesNoMemberHash) {
@@ -124,7 +139,7 @@ TEST_F(Large, ARestartMakesNoMemberHash) {
 }
 
 TEST_F(Large, AMemberThatStartsWithOneWrongValueMeetsEtcdsCheck) {
-    form_large({"hash_check_period=1h"});
+    form_large({.set = {"hash_check_period=1h"}});
     const int wrong = follower();
     const std::string id = cluster().member_id(wrong);
     ASSERT_TRUE(change_value(wrong));
@@ -133,6 +148,57 @@ TEST_F(Large, AMemberThatStartsWithOneWrongValueMeetsEtcdsCheck) {
     EXPECT_NE(text_of(cluster().etcd_log(wrong)).find("found data inconsistency"),
               std::string::npos);
     expect_right_value(wrong);
+}
+
+using LongLarge = Large;
+
+// QUORATE_E2E_MIB sets the size. Writing the data takes longest, so one cluster meets all three
+// faults. Its voters are compared every minute, and its limits are those for 8 GiB.
+TEST_F(LongLarge, AControllerManagerKeepsItsLeaseThroughALostVolumeAndTwoWrongValues) {
+    if (ControlPlane::programs().empty())
+        GTEST_SKIP() << "no Kubernetes is built here: tools/kube-versions builds one";
+    const std::string mib = variable("QUORATE_E2E_MIB");
+    form_large({.set = {"slowest_rate=1024GiB", "command_deadline=5m", "learner_stuck_after=15m"},
+                .has_short_timings = false},
+               mib.empty() ? 1024 : std::stoi(mib));
+    const TempDir dir;
+    ControlPlane control_plane(dir.path());
+    control_plane.start_api_server(cluster());
+    control_plane.start_controllers("serviceaccount", ControlPlane::Election::on);
+    const auto lease = [&](const std::string& field) {
+        return control_plane
+            .kubectl({"get", "lease", "kube-controller-manager", "--namespace=kube-system",
+                      "--output=jsonpath={.spec." + field + "}"})
+            .out;
+    };
+    cluster().await("a lease", [&] { return !lease("holderIdentity").empty(); });
+    // A controller manager exits when it cannot renew its lease for ten seconds.
+    const auto expect_renewal = [&](const char* after) {
+        const std::string before = lease("renewTime");
+        cluster().await("a renewal", [&] {
+            return control_plane.controllers().ended() || lease("renewTime") > before;
+        });
+        EXPECT_FALSE(control_plane.controllers().ended()) << after;
+    };
+
+    const int replica = follower();
+    std::string id = cluster().member_id(replica);
+    lose_volume(replica);
+    cluster().await_replaced(replica, id);
+    cluster().await_steady(3);
+    expect_renewal("after a lost volume");
+
+    std::filesystem::remove_all(cluster().volume(replica) / "lost");
+    ASSERT_TRUE(change_value(replica));
+    cluster().await("data that is set aside", [&] {
+        return !std::filesystem::exists(cluster().volume(replica) / "etcd/member");
+    });
+    id = change_value_of_next_learner(replica);
+    cluster().await("the removal", [&] { return cluster().member_id(replica) != id; });
+    cluster().await_replaced(replica, id);
+    expect_right_value(replica);
+    EXPECT_TRUE(a_learner_has_differed());
+    expect_renewal("after two wrong values");
 }
 
 }  // namespace

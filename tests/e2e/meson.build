@@ -167,10 +167,13 @@ test('e2e-identity', executable('identity', 'identity_test.cpp',
     include_directories: root, link_with: e2e_cluster, dependencies: [gtest_main_light, gmock, json, threads]),
   suite: 'e2e', env: {'QUORATE_E2E_ETCD': '3.6', 'QUORATE_BINARY': quorate.full_path()}, depends: quorate, timeout: 900)
 
-test('e2e-large', executable('large', 'large_test.cpp', '../contract/disk/files.cpp',
-    include_directories: root, override_options: together, link_with: e2e_cluster,
-    dependencies: [gtest_main_light, json, threads]),
-  suite: 'e2e', env: {'QUORATE_E2E_ETCD': '3.6', 'QUORATE_BINARY': quorate.full_path()}, depends: quorate, timeout: 900)
+large_tests = executable('large', 'large_test.cpp', '../contract/disk/files.cpp',
+  include_directories: root, override_options: together, link_with: e2e_support,
+  dependencies: [gtest_main_light, json, threads])
+foreach name, cases : {'large': '-Long*', 'large-long': 'Long*'}
+  test('e2e-' + name, large_tests, suite: cases == 'Long*' ? ['e2e', 'long'] : ['e2e'], args: '--gtest_filter=' + cases,
+    env: {'QUORATE_E2E_ETCD': '3.6', 'QUORATE_BINARY': quorate.full_path()}, depends: quorate, timeout: 900)
+endforeach
 
 test('e2e-usage', executable('usage', 'usage_test.cpp',
     include_directories: root, link_with: [e2e_support, test_etcd],

@@ -92,7 +92,7 @@ void Cluster::start(const Words& more) {
     std::vector<std::string> words = {
         quorate_binary(),         "up",     "--dir", dir_.path(),   "--replicas",
         std::to_string(desired_), "--etcd", etcd_,   "--port-base", std::to_string(ports_.base())};
-    std::vector<std::string> assignments = short_timings;
+    std::vector<std::string> assignments = options_.has_short_timings ? short_timings : Words();
     assignments.insert(assignments.end(), options_.set.begin(), options_.set.end());
     for (const std::string& assignment : assignments)
         words.insert(words.end(), {"--set", assignment});

@@ -42,6 +42,7 @@ class Cluster {
         bool lone_etcd = false;  // runs a copy of etcd without the tools beside it
         std::function<void(const machine::Layout&)> before_start = [](const auto&) {};
         std::function<Words(Words)> run_by = [](Words up) { return up; };  // may wrap the command
+        bool has_short_timings = true;
     };
 
     explicit Cluster(Options options);  // returns when it is steady and the record has all members

@@ -74,8 +74,9 @@ void ControlPlane::start_api_server(const Cluster& cluster, std::vector<std::str
     start_api_server(more);
 }
 
-void ControlPlane::start_controllers(const std::string& names) {
-    controllers_.start({programs() / "kube-controller-manager", "--leader-elect=false",
+void ControlPlane::start_controllers(const std::string& names, Election election) {
+    controllers_.start({programs() / "kube-controller-manager",
+                        election == Election::on ? "--leader-elect=true" : "--leader-elect=false",
                         "--bind-address=127.0.0.1", "--secure-port=" + std::to_string(free_port()),
                         "--cert-dir=" + (dir_ / "controllers").string(),
                         "--kubeconfig=" + (dir_ / "kubeconfig").string(), "--controllers=" + names},

@@ -23,8 +23,10 @@ class ControlPlane {
     void start_api_server(const std::vector<std::string>& store);
     void start_api_server(const Cluster& cluster, std::vector<std::string> more = {});
     void kill_api_server() { server_.kill(); }
+    enum class Election { off, on };
     // `names`: as for the flag --controllers of kube-controller-manager.
-    void start_controllers(const std::string& names = "deployment,replicaset,serviceaccount");
+    void start_controllers(const std::string& names = "deployment,replicaset,serviceaccount",
+                           Election election = Election::off);
     Process& controllers() { return controllers_; }
 
     http::Request request(const std::string& path) const;  // a GET by the administrator
