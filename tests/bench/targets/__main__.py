@@ -28,6 +28,7 @@ def parse():
     parser.add_argument("--mib", type=int, nargs="+", default=[64, 1024, 8192], help="sizes of the data")
     parser.add_argument("--out", type=pathlib.Path, default=OUT, help="another folder; the manual then stays as it is")
     parser.add_argument("--quorate", default=ROOT / "build/tools/quorate/quorate", help="another build")
+    parser.add_argument("--earlier-simulator", help="quorate-sim of another commit; without it, that row is not measured")
     parser.add_argument("--etcd", help="with etcdctl beside it; default: 3.6 of tools/etcd-versions")
     options = parser.parse_args()
     options.etcd = options.etcd or subprocess.check_output([ROOT / "tools/etcd-versions", "--path", "3.6"], text=True).strip()

@@ -1,6 +1,9 @@
 """What is measured. Each measure yields series: a series is a function that runs one round, and returns
 {(row, MiB): (ours, baseline)}. `ours_first` alternates, so that neither side always meets a warmer machine."""
 
+import re
+import resource
+import subprocess
 import tempfile
 import time
 from dataclasses import dataclass
@@ -32,6 +35,7 @@ ROWS = {
     "give-up": Row("from `give-up` to the first write", "`--force-new-cluster`", "s", 3),
     "processor": Row("processor time of Quorate on an idle server", "its etcd", "% of a core", 0.15),
     "memory": Row("proportional set size of Quorate there", "its etcd, empty", "MiB", 0.7),
+    "simulator": Row("simulated events a second, with equal digests", "an earlier build", "/s", 2, is_minimum=True),
 }
 
 CARE_MIB = 256
@@ -174,5 +178,26 @@ def idle(options):
             yield series
 
 
+def simulator(options):
+    """Both builds live the same lives. The time is processor time."""
+    def lives(program):
+        def children_s():
+            return sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
+        began = children_s()
+        printed = "".join(subprocess.check_output([program, "run", "--seed", str(seed)], text=True) for seed in range(1, 31))
+        events = sum(map(int, re.findall(r" events=(\d+)", printed)))
+        return events / (children_s() - began), re.findall(r" digest=(\w+)", printed)
+
+    def series(ours_first):
+        rates, digests = zip(*in_order(ours_first, lambda: lives(f"{options.quorate}-sim"),
+                                       lambda: lives(options.earlier_simulator)))
+        if digests[0] != digests[1]:
+            raise SystemExit(f"{options.earlier_simulator} lives other lives; its speed cannot be compared")
+        return {("simulator", 0): rates}
+
+    if options.earlier_simulator:
+        yield series
+
+
 MEASURES = {"repairs": repairs, "comparisons": comparisons, "care": care, "puts": puts_a_second, "give-up": give_up,
-            "idle": idle}
+            "idle": idle, "simulator": simulator}
