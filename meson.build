@@ -18,6 +18,8 @@ add_project_arguments(gcc ? ['--param=ggc-min-heapsize=786432'] : [], language: 
 
 # Meson would give these to some targets only, which then could not share precompiled headers.
 add_project_arguments('-fPIC', '-pthread', language: 'cpp')
+# With -fPIC alone the compiler inlines no public function, since a shared library might replace it.
+add_project_arguments('-fno-semantic-interposition', language: 'cpp')
 
 # On arm64 the compiler would fuse a multiplication and an addition, and so round otherwise than on amd64.
 if host_machine.cpu_family() == 'aarch64'
