@@ -20,17 +20,39 @@ const std::string value = "the bytes that are going to change";
 struct Large : Lifecycle {
     void form_large(Cluster::Options options = {},
                     int mib = 2 * static_cast<int>(etcd_hashes_up_to.value >> 20)) {
-        options.set.insert(options.set.end(), {"quota=12GiB", "snapshot_count=20"});
+        options.set.emplace_back("quota=" + std::to_string(2048 + 2 * mib) + "MiB");
+        if (options.has_short_timings) options.set.emplace_back("snapshot_count=20");
+        patiences_ = 1 + mib / 1024;
         form(options);
         cluster().put("to-be-changed", value);
         for (const int ordinal : {0, 1, 2})
             cluster().await_committed(ordinal, "to-be-changed");
+        // etcd keeps its last 5,000 entries in memory, so the values are much smaller than a MiB.
+        constexpr int writers = 16, values_a_mib = 8;
+        const std::string large((1 << 20) / values_a_mib - 256, 'x');
         const auto client = cluster().client(cluster().leader());
-        const std::string large(1U << 20, 'x');
-        for (int i = 0; i < mib; ++i)
-            if (const std::string key = "large/" + std::to_string(i);
-                !std::holds_alternative<Revision>(client->put(key, large, seconds(30))))
-                cluster().put(key, large);
+        std::vector<std::jthread> threads;
+        for (int writer = 0; writer < writers; ++writer)
+            threads.emplace_back([&, writer] {
+                for (int i = writer; i < mib * values_a_mib; i += writers)
+                    ASSERT_TRUE(eventually([&] {
+                        return std::holds_alternative<Revision>(
+                            client->put("large/" + std::to_string(i), large, seconds(30)));
+                    }));
+            });
+    }
+    // A repair reads the data three times, and sends it once.
+    void await_for_size(const std::string& what, const std::function<bool()>& condition) {
+        for (int i = 1; i < patiences_; ++i)
+            if (eventually(condition)) return;
+        cluster().await(what, condition);
+    }
+    void await_replaced(int ordinal, const std::string& former_id) {
+        await_for_size("a new voter", [&] {
+            return cluster().member_id(ordinal) != former_id &&
+                   cluster().client(ordinal)->status(seconds(1)).serves;
+        });
+        cluster().await_replaced(ordinal, former_id);
     }
     // etcd has mapped the file, so it serves the new value at once. False: it is not in the file.
     bool change_value(int ordinal) {
@@ -58,13 +80,13 @@ struct Large : Lifecycle {
     // yet that it has run. Returns its member id.
     std::string change_value_of_next_learner(int ordinal) {
         const pid_t agent = cluster().agent_pid(ordinal);
-        const auto given_up = std::chrono::steady_clock::now() + patience;
+        const auto given_up = std::chrono::steady_clock::now() + patience * patiences_;
         while (!std::filesystem::exists(cluster().volume(ordinal) / "etcd/member") &&
                std::chrono::steady_clock::now() < given_up)
             std::this_thread::yield();  // a poll could come after the learner's first answer
         ::kill(agent, SIGSTOP);
         const std::string learner = cluster().member_id(ordinal);
-        cluster().await("its data", [&] {
+        await_for_size("its data", [&] {
             return cluster().client(ordinal)->status(seconds(1)).learner && change_value(ordinal);
         });
         ::kill(agent, SIGCONT);
@@ -92,6 +114,9 @@ struct Large : Lifecycle {
         const auto read = cluster().client(ordinal)->get("to-be-changed", seconds(10));
         EXPECT_EQ(std::get<std::optional<std::string>>(read), value);
     }
+
+  private:
+    int patiences_ = 1;
 };
 
 TEST_F(Large, AVoterWithOneWrongValueIsReplacedAndNoMemberHashes) {
@@ -184,18 +209,17 @@ TEST_F(LongLarge, AControllerManagerKeepsItsLeaseThroughALostVolumeAndTwoWrongVa
     const int replica = follower();
     std::string id = cluster().member_id(replica);
     lose_volume(replica);
-    cluster().await_replaced(replica, id);
+    await_replaced(replica, id);
     cluster().await_steady(3);
     expect_renewal("after a lost volume");
 
     std::filesystem::remove_all(cluster().volume(replica) / "lost");
     ASSERT_TRUE(change_value(replica));
-    cluster().await("data that is set aside", [&] {
+    await_for_size("data that is set aside", [&] {
         return !std::filesystem::exists(cluster().volume(replica) / "etcd/member");
     });
     id = change_value_of_next_learner(replica);
-    cluster().await("the removal", [&] { return cluster().member_id(replica) != id; });
-    cluster().await_replaced(replica, id);
+    await_replaced(replica, id);
     expect_right_value(replica);
     EXPECT_TRUE(a_learner_has_differed());
     expect_renewal("after two wrong values");
