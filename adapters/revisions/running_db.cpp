@@ -150,13 +150,13 @@ class RunningDb {
     }
 
     // A low priority does not keep a woken thread of etcd from waiting for a whole time slice. On a
-    // busy machine each yield costs one, so the work then goes on for as long as the yield took.
+    // busy machine each yield costs one, so the work then goes on for ten times as long.
     void let_others_run() {
         const Instant before = clock::since_boot();
         if (before < yields_at_) return;
         std::this_thread::yield();
         const Instant after = clock::since_boot();
-        if (after - before > busy_yield_min) yields_at_ = after + (after - before);
+        if (after - before > busy_yield_min) yields_at_ = after + (after - before) * 10;
     }
 
     // Calls `begin` before each attempt. Only bucket `key` is large enough to read less next time.

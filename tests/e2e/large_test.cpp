@@ -16,6 +16,8 @@ namespace quorate::e2e {
 namespace {
 
 const std::string value = "the bytes that are going to change";
+// etcd hashes when an agent is late, which on a starved machine takes only seconds.
+const std::string time_for_agents = "command_deadline=30s";
 
 struct Large : Lifecycle {
     void form_large(Cluster::Options options = {},
@@ -108,6 +110,18 @@ struct Large : Lifecycle {
         if (page.find(name) == std::string::npos) throw std::runtime_error("no metrics: " + page);
         return std::stoi(page.substr(page.find(name) + name.size()));
     }
+    // The same, once no comparison is under way that began while the members were small.
+    int hashes_from_now_on_by(int ordinal) {
+        const auto last_comparison = [&] {
+            return text_of(cluster().agent_log(ordinal)).rfind(" hashes at revision ");
+        };
+        cluster().await("a large file", [&] {
+            return cluster().client(ordinal)->status(seconds(5)).db_size > etcd_hashes_up_to;
+        });
+        const std::size_t before = last_comparison();
+        cluster().await("the end of a comparison", [&] { return last_comparison() != before; });
+        return hashes_by(ordinal);
+    }
     int follower() { return (cluster().leader() + 1) % 3; }
     void expect_right_value(int ordinal) {
         cluster().await_steady(3);
@@ -120,10 +134,10 @@ struct Large : Lifecycle {
 };
 
 TEST_F(Large, AVoterWithOneWrongValueIsReplacedAndNoMemberHashes) {
-    form_large({.set = {"slowest_rate=1024GiB"}});
+    form_large({.set = {"slowest_rate=1024GiB", time_for_agents}});
     const int wrong = follower(), leader = cluster().leader();
     const std::string id = cluster().member_id(wrong);
-    const int before = hashes_by(leader);
+    const int before = hashes_from_now_on_by(leader);
     ASSERT_TRUE(change_value(wrong));
     cluster().await_replaced(wrong, id);
     expect_right_value(wrong);
@@ -153,9 +167,9 @@ TEST_F(Large, ALearnerWithOneWrongValueIsNotPromoted) {
 }
 
 TEST_F(Large, ARestartMakesNoMemberHash) {
-    form_large();
+    form_large({.set = {time_for_agents}});
     const int leader = cluster().leader(), restarted = follower();
-    const int before = hashes_by(leader);
+    const int before = hashes_from_now_on_by(leader);
     const pid_t former = cluster().etcd_pid(restarted);
     cluster().kill_etcd(restarted);
     cluster().await("a start", [&] { return cluster().etcd_pid(restarted) != former; });
