@@ -6,6 +6,7 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
@@ -18,6 +19,8 @@
 #include <utility>
 #include <variant>
 
+#include "adapters/clock/clock.hpp"
+#include "adapters/http/strangers.hpp"
 #include "adapters/http/stream.hpp"
 
 namespace quorate::http {
@@ -102,9 +105,10 @@ std::string number_in(const sockaddr_storage& address, socklen_t size) {
 // Collects the bytes of one request.
 class RequestReader {
   public:
-    explicit RequestReader(const Serving& serving) : serving_(serving) {
+    RequestReader(const Serving& serving, std::size_t body_max)
+        : serving_(serving), body_max_(body_max) {
         parser_.header_limit(head_bytes_max);
-        parser_.body_limit(serving.body_max);
+        parser_.body_limit(body_max);
     }
 
     // Takes what it can use off `received`. Returns the call, or the page that refuses it. nullopt:
@@ -134,11 +138,11 @@ class RequestReader {
         if (error == beast::error::header_limit)
             return {431, "the request headers are too large\n"};
         if (error != beast::error::body_limit) return {400, "the request is not valid HTTP\n"};
-        return {413,
-                "the request body is limited to " + std::to_string(serving_.body_max) + " bytes\n"};
+        return {413, "the request body is limited to " + std::to_string(body_max_) + " bytes\n"};
     }
 
     const Serving& serving_;
+    const std::size_t body_max_;
     beast::request_parser<beast::string_body> parser_;
 };
 
@@ -156,6 +160,7 @@ struct Server::Running : std::enable_shared_from_this<Server::Running> {
     Descriptor listening;
     Timer retry;
     Serving serving;
+    Strangers strangers;
     std::list<Connection*> open;  // the one that has been idle for longest comes first
 };
 
@@ -175,7 +180,6 @@ struct Server::Connection : std::enable_shared_from_this<Server::Connection> {
         if (server->serving.tls && !tls) return end();
         stream.emplace(number, tls.get());
         limit.set(server->serving.patience, [this] { end(); });
-        request.emplace(server->serving);
         read();
     }
 
@@ -200,11 +204,22 @@ struct Server::Connection : std::enable_shared_from_this<Server::Connection> {
 
     void read() {
         Moved moved = Moved::some;
-        while ((moved = stream->read(text)) == Moved::some)
-            if (const auto taken = request->take(text, {{}, {}, {}, address, stream->tls()}))
+        while ((moved = stream->read(text)) == Moved::some) {
+            const Call caller{{}, {}, {}, address, stream->tls()};
+            if (!request) begin_request(caller);
+            if (const auto taken = request->take(text, caller))
                 return std::visit([this](const auto& one) { answer(one); }, *taken);
+        }
         if (moved == Moved::ended) return part();
         await(moved, &Connection::read);
+    }
+
+    void begin_request(const Call& caller) {
+        const Serving& serving = server->serving;
+        is_known = !serving.is_known || serving.is_known(caller);
+        if (is_known && serving.is_known) server->strangers.exempt(address, clock::since_boot());
+        request.emplace(
+            serving, is_known ? serving.body_max : std::min(serving.body_max, stranger_body_max));
     }
 
     void answer(const Call& call) {
@@ -219,7 +234,7 @@ struct Server::Connection : std::enable_shared_from_this<Server::Connection> {
 
     void answer(const Page& page) {
         const bool without_body = request->is_head();
-        goes_on = page.status == 200 && server->serving.kept != Span{};
+        goes_on = is_known && page.status == 200 && server->serving.kept != Span{};
         text = "HTTP/1.1 " + std::to_string(page.status) + " \r\nContent-Type: " + page.type +
                "\r\nContent-Length: " + std::to_string(page.body.size()) +
                (goes_on ? "" : "\r\nConnection: close") + "\r\n\r\n" +
@@ -236,7 +251,7 @@ struct Server::Connection : std::enable_shared_from_this<Server::Connection> {
         if (moved == Moved::ended || !goes_on) return part();
         if (!std::exchange(is_kept, true)) limit.set(server->serving.kept, [this] { end(); });
         text.clear();
-        request.emplace(server->serving);
+        request.reset();
         await(Moved::waits_to_read, &Connection::read);
     }
 
@@ -269,6 +284,7 @@ struct Server::Connection : std::enable_shared_from_this<Server::Connection> {
     std::size_t written = 0;
     bool goes_on = false;  // after this answer
     bool is_kept = false;
+    bool is_known = false;  // at its last request
     int drops = 0;
 };
 
@@ -281,8 +297,15 @@ void Server::Running::accept() {
         if (number < 0 && errno != EAGAIN && errno != ECONNABORTED) return self->accept_later();
         if (number >= 0) {
             const std::string address = number_in(from, size);
-            self->make_room_for(address);
-            std::make_shared<Connection>(self, address)->start(number);
+            if (self->serving.is_expected && self->serving.is_expected(address))
+                self->strangers.exempt(address, clock::since_boot());
+            if (!self->serving.is_known ||
+                self->strangers.may_connect(address, clock::since_boot())) {
+                self->make_room_for(address);
+                std::make_shared<Connection>(self, address)->start(number);
+            } else {
+                ::close(number);
+            }
         }
         self->accept();
     });
@@ -298,7 +321,13 @@ void Server::Running::accept_later() {
 void Server::Running::make_room_for(const std::string& address) {
     const auto same = [&](const Connection* one) { return one->address == address; };
     const auto idle = std::find_if(open.begin(), open.end(), same);
-    if (std::count_if(idle, open.end(), same) >= std::ptrdiff_t{connections_per_address_max})
+    const Instant now = clock::since_boot();
+    const auto is_stranger = [&](const Connection* one) {
+        return serving.is_known && !one->is_known && !strangers.is_exempt(one->address, now);
+    };
+    if (std::ranges::count_if(open, is_stranger) >= std::ptrdiff_t{stranger_connections_max})
+        (*std::ranges::find_if(open, is_stranger))->end();
+    else if (std::count_if(idle, open.end(), same) >= std::ptrdiff_t{connections_per_address_max})
         (*idle)->end();
     else if (open.size() >= connections_max)
         open.front()->end();

@@ -52,7 +52,16 @@ struct Serving {
     std::function<std::shared_ptr<ssl_ctx_st>()> tls = {};
     // Instead of `answer`, for pages that take time. The Call is valid only during the call.
     std::function<void(const Call&, Respond)> answer_later = {};
+    // Called before each request is read; the Call has only its address and its TLS. A caller that
+    // is not known may send one request of `stranger_body_max`, and cannot connect often
+    // (strangers.hpp). Not set: every caller is known.
+    std::function<bool(const Call&)> is_known = {};
+    // Whether a known caller is expected at this address, which strangers must not keep out.
+    std::function<bool(const std::string& address)> is_expected = {};
 };
+
+inline constexpr std::size_t stranger_body_max = 4 << 10;  // bytes
+inline constexpr std::size_t stranger_connections_max = 16;
 
 // Limits for one server, and for one client address. Together with a second server this leaves room
 // for the agent's own files when the limit of open files is 1024.

@@ -20,6 +20,7 @@
 
 #include "adapters/http/client.hpp"
 #include "adapters/http/server.hpp"
+#include "adapters/http/strangers.hpp"
 #include "tests/support/free_port.hpp"
 
 namespace quorate::http {
@@ -254,6 +255,31 @@ TEST_F(Crowded, WithoutAFreeDescriptorTheServerWaits) {
     const timeval no_limit{};
     ::setsockopt(last.native_handle(), SOL_SOCKET, SO_RCVTIMEO, &no_limit, sizeof no_limit);
     EXPECT_THAT(answer_on(last), HasSubstr("ok"));
+}
+
+int connections_of(Strangers& strangers, const std::string& address, Instant now) {
+    int count = 0;
+    while (count < 1'000 && strangers.may_connect(address, now))
+        ++count;
+    return count;
+}
+
+TEST(Strangers, OfOneAddressConnectTwentyTimesASecondAndLeaveRoomForOthers) {
+    Strangers strangers;
+    const Instant start = Instant{} + hours(1);
+    EXPECT_EQ(connections_of(strangers, "a", start), 64);
+    EXPECT_EQ(connections_of(strangers, "a", start + seconds(1)), 20);
+    EXPECT_EQ(connections_of(strangers, "b", start + seconds(1)), 64);
+}
+
+TEST(Strangers, OfManyAddressesKeepNoKnownCallerOut) {
+    Strangers strangers;
+    strangers.exempt("known", Instant{} + hours(1));
+    int count = 0;
+    for (int address = 0; address < 100; ++address)
+        count += connections_of(strangers, std::to_string(address), Instant{} + hours(1));
+    EXPECT_EQ(count, 256);
+    EXPECT_TRUE(strangers.may_connect("known", Instant{} + hours(1)));
 }
 
 TEST(Client, APortWithoutAServerIsNamed) {
