@@ -51,7 +51,7 @@ consensus_args = gcc ? ['-Wno-maybe-uninitialized'] : []
 core_consensus = static_library('core_consensus',
   'consensus/acceptor.cpp', 'consensus/change.cpp', 'consensus/participant.cpp', 'consensus/roster.cpp',
   'consensus/contacts.cpp', 'consensus/joining.cpp', 'consensus/set_claim.cpp', 'consensus/give_up.cpp',
-  'consensus/scaling.cpp',
+  'consensus/scaling.cpp', 'consensus/key_list.cpp', 'consensus/lock_out.cpp',
   include_directories: root, link_with: core_rules, override_options: in_eights, cpp_args: consensus_args,
   dependencies: pure)
 

@@ -29,7 +29,8 @@ constexpr Ordinal founding{0};
 peer::Files files_of(const AgentConfig& config) {
     const std::filesystem::path& pki = config.paths.pki;
     const std::string name = "agent-" + std::to_string(config.self.value);
-    return {pki / "ca.crt", pki / (name + ".crt"), pki / (name + ".key")};
+    return {pki / "ca.crt", pki / (name + ".crt"), pki / (name + ".key"),
+            config.network.server_keys};
 }
 
 std::shared_ptr<peer::Client> client_of(const AgentConfig& config, Ordinal replica) {

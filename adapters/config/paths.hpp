@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "adapters/peer/address.hpp"
+#include "adapters/peer/files.hpp"
 #include "core/model/policy.hpp"
 
 namespace quorate::agent {
@@ -48,6 +49,7 @@ struct Network {
     std::function<bool(Ordinal)> machine_is_away;
     peer::Address agent;                // where this agent takes reports of others
     std::vector<peer::Address> agents;  // by ordinal, of every replica there may be
+    peer::ServerKeys server_keys;
 };
 
 }  // namespace quorate::agent

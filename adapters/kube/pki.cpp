@@ -26,6 +26,7 @@ constexpr std::array<Kept, 3> at_times{{{"ca-next.key", &Ca::next_key},
                                         {"ca-former.crt", &Ca::former},
                                         {"ca-former.key", &Ca::former_key}}};
 constexpr const char* revision_key = "ca-revision";
+constexpr const char* lock_out_key = "ca-lock-out";
 
 std::optional<std::string> text_at(const Json& data, const char* key) {
     const auto value = data.find(key);
@@ -74,6 +75,7 @@ Result<Ca> ca_in(const Json& secret, const std::string& where) {
     for (const Kept& kept : at_times)
         ca.*kept.text = text_at(data, kept.key).value_or("");
     ca.revision = std::strtoull(text_at(data, revision_key).value_or("").c_str(), nullptr, 10);
+    ca.lock_out = std::strtoull(text_at(data, lock_out_key).value_or("").c_str(), nullptr, 10);
     return ca;
 }
 
@@ -84,6 +86,7 @@ Json data_of(const Ca& ca) {
     };
     std::for_each(always.begin(), always.end(), add);
     std::for_each(at_times.begin(), at_times.end(), add);
+    if (ca.lock_out != 0) data[lock_out_key] = to_base64(std::to_string(ca.lock_out));
     return data;
 }
 

@@ -47,6 +47,10 @@ class Layout {
     std::filesystem::path pod() const { return cluster() / "pod"; }  // only in a pod: its name
     std::filesystem::path server() const { return cluster() / "server.json"; }
     std::filesystem::path acceptor() const { return cluster() / "acceptor"; }
+    // pki::ServerIdentity, and the consensus::KeyList of the acceptor.
+    std::filesystem::path server_key() const { return cluster() / "server.key"; }
+    std::filesystem::path admissions() const { return cluster() / "server.crt"; }
+    std::filesystem::path key_list() const { return cluster() / "server-keys.json"; }
     std::filesystem::path pki() const { return root_ / "pki"; }
     // Changes that wait for the store of the backup.
     std::filesystem::path spool() const { return root_ / "spool"; }

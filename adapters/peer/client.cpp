@@ -21,11 +21,13 @@ http::Request request_to(const Address& address, std::string_view path) {
 }
 
 // Only the certificate proves which agent answers. A DNS name may lead elsewhere by now.
-std::optional<std::string> not_the_peer(const Shown& shown, Ordinal peer) {
+std::optional<std::string> not_the_peer(const Shown& shown, Ordinal peer, const ServerKeys& keys) {
     if (shown.distrust) return in_words(*shown.distrust, shown.names);
-    if (agent_named(shown.names) == peer) return std::nullopt;
-    return listed(shown.names) + " responded instead of the agent of replica " +
-           std::to_string(peer.value) + "; check what that replica's address resolves to";
+    if (agent_named(shown.names) != peer)
+        return listed(shown.names) + " responded instead of the agent of replica " +
+               std::to_string(peer.value) + "; check what that replica's address resolves to";
+    if (may_act_as(peer, shown.keys, keys)) return std::nullopt;
+    return listed(shown.names) + ": " + meaning_of(Doubt::unlisted_key);
 }
 
 }  // namespace
@@ -40,8 +42,9 @@ struct Client::Wire {
     std::string where() const { return to_text(address); }
 
     Result<void> look_at_files() {
-        // An open connection still uses the old files.
-        if (QUORATE_TRY(pem.refresh())) http = http::Client();
+        // An open connection still uses the old files, and may lead to a server that was removed.
+        if (QUORATE_TRY(pem.refresh()) || !may_act_as(peer, connected, pem.server_keys()))
+            http = http::Client();
         return {};
     }
 
@@ -84,9 +87,11 @@ struct Client::Wire {
     const Ordinal self;
     const Ordinal peer;
     std::uint64_t session = 0;
+    consensus::KeyChain connected;       // of the last handshake
     std::optional<std::string> why_not;  // why one of the two ends does not trust the other
     const Judge judge{[this](const Shown& shown) {
-                          why_not = not_the_peer(shown, peer);
+                          why_not = not_the_peer(shown, peer, pem.server_keys());
+                          connected = shown.keys;
                           return !why_not;
                       },
                       [this](const std::string& alert) {

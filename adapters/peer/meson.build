@@ -15,5 +15,5 @@ adapters_peer = static_library('adapters_peer',
   peer_generated[1],
   include_directories: root,
   cpp_args: ['-isystem', meson.project_build_root()],
-  link_with: [core_wire, peer_wire, adapters_base, adapters_clock, adapters_files, adapters_http],
+  link_with: [core_consensus, adapters_pki, core_wire, peer_wire, adapters_base, adapters_clock, adapters_files, adapters_http],
   dependencies: [light, protobuf, openssl, threads], override_options: together)

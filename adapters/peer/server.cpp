@@ -41,7 +41,20 @@ struct Server::Running {
         return false;
     }
 
+    // For each request, since a server may be removed while its connection is open.
+    bool has_listed_key(const http::Call& call) const {
+        if (!pem.server_keys().list) return true;
+        const consensus::KeyList list = pem.server_keys().list();
+        const auto caller = agent_named(names_shown(call.tls));
+        return caller && consensus::may_act_as(*caller, keys_shown(call.tls, list), list);
+    }
+
     http::Page answer(const http::Call& call) {
+        if (!has_listed_key(call)) {
+            handlers.doubted(Doubt::unlisted_key, "a call from " + std::string(call.address) +
+                                                      ": " + meaning_of(Doubt::unlisted_key));
+            return {403, meaning_of(Doubt::unlisted_key)};
+        }
         if (call.path == drain_path)
             return handlers.drain(call.body) ? http::Page{200, "drained"}
                                              : http::Page{409, "the member was not drained"};
@@ -90,7 +103,8 @@ struct Server::Running {
                                  .method = "POST",
                                  .body_max = report_size_max,
                                  .kept = connection_age_max,
-                                 .tls = [this] { return tls().value_or(nullptr); }});
+                                 .tls = [this] { return tls().value_or(nullptr); },
+                                 .is_known = std::bind_front(&Running::has_listed_key, this)});
         if (!started)
             return unavailable("cannot listen for other agents: " + started.error().what +
                                    "; stop the program that uses this address",

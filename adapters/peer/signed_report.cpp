@@ -47,6 +47,8 @@ const char* name_of(Doubt doubt) {
             return "other-lineage";
         case Doubt::replayed:
             return "replayed";
+        case Doubt::unlisted_key:
+            return "unlisted-key";
     }
     return "?";
 }
@@ -75,6 +77,9 @@ const char* meaning_of(Doubt doubt) {
         case Doubt::replayed:
             return "this report, or a later one, was already received; another program is "
                    "replaying reports";
+        case Doubt::unlisted_key:
+            return "the certificate does not have the key of a listed server; unless a server "
+                   "was just removed or replaced, see quorate status";
     }
     return "?";
 }

@@ -37,6 +37,7 @@ enum class Doubt {
     other_addressee,  // it is addressed to another replica
     other_lineage,    // it is of another cluster
     replayed,         // this report, or a later one, was accepted before
+    unlisted_key,     // the list of servers has another key for its replica, or none
 };
 const char* name_of(Doubt doubt);
 // The explanation, with the next step.

@@ -9,10 +9,15 @@
 #include <openssl/x509_vfy.h>
 #include <openssl/x509v3.h>
 
+#include <algorithm>
 #include <utility>
+
+#include "adapters/pki/server_key.hpp"
 
 namespace quorate::peer {
 namespace {
+
+constexpr long certificate_bytes_max = 8 << 10;  // that the other end may send in a handshake
 
 template <class T, void (*free_it)(T*)>
 struct Freed {
@@ -86,13 +91,30 @@ std::vector<std::string> names_in(const X509* certificate) {
     return names;
 }
 
+std::vector<X509*> elements_of(const STACK_OF(X509) * stack) {
+    std::vector<X509*> all;
+    for (int i = 0; i < sk_X509_num(stack); ++i)
+        all.push_back(sk_X509_value(stack, i));
+    return all;
+}
+
 // Called during a handshake, after the other end has sent its certificate.
 int verify(X509_STORE_CTX* shown, void* judge) {
     auto distrusted = judged(shown);
     const bool signed_here = !distrusted;
-    const bool believed = static_cast<const Judge*>(judge)->believes(
-        {names_in(X509_STORE_CTX_get0_cert(shown)), std::move(distrusted)});
-    if (signed_here && !believed) X509_STORE_CTX_set_error(shown, X509_V_ERR_CERT_REJECTED);
+    const X509* proven = X509_STORE_CTX_get0_cert(shown);
+    const Shown other{
+        names_in(proven), std::move(distrusted),
+        pki::key_chain_of(
+            proven, elements_of(signed_here ? X509_STORE_CTX_get0_untrusted(shown) : nullptr))};
+    const bool believed = static_cast<const Judge*>(judge)->believes(other);
+    // The error chooses the alert. Programs that check a certificate as usual do not send the last.
+    if (believed)
+        X509_STORE_CTX_set_error(shown, X509_V_OK);
+    else if (signed_here)
+        X509_STORE_CTX_set_error(shown, X509_V_ERR_CERT_REJECTED);
+    else if (!agent_named(other.names))
+        X509_STORE_CTX_set_error(shown, X509_V_ERR_INVALID_PURPOSE);
     ERR_clear_error();
     return believed ? 1 : 0;
 }
@@ -105,8 +127,10 @@ int index_of_judge() {
 void take_alert(const SSL* connection, int where, int alert) {
     const bool fatal = (where & SSL_CB_READ_ALERT) == SSL_CB_READ_ALERT && alert >> 8 == 2;
     if (!fatal) return;
-    const void* judge = SSL_CTX_get_ex_data(SSL_get_SSL_CTX(connection), index_of_judge());
-    static_cast<const Judge*>(judge)->refused(SSL_alert_desc_string_long(alert));
+    const auto* judge = static_cast<const Judge*>(
+        SSL_CTX_get_ex_data(SSL_get_SSL_CTX(connection), index_of_judge()));
+    judge->refused(SSL_alert_desc_string_long(alert));
+    if ((alert & 0xff) == SSL_AD_UNSUPPORTED_CERTIFICATE) judge->expected_an_agent();
 }
 
 }  // namespace
@@ -141,6 +165,7 @@ void equip(ssl_ctx_st* context, const Pem& pem, const Judge& judge) {
     SSL_CTX_set_min_proto_version(context, TLS1_3_VERSION);
     SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
     SSL_CTX_set_num_tickets(context, 0);
+    SSL_CTX_set_max_cert_list(context, certificate_bytes_max);
     SSL_CTX_set_cert_store(context, store_of(certificates_in(pem.ca)).release());
     const std::vector<Certificate> chain = certificates_in(pem.cert);
     for (const Certificate& one : chain)
@@ -167,6 +192,25 @@ std::shared_ptr<ssl_ctx_st> server_context(const Pem& pem, const Judge& judge) {
 std::vector<std::string> names_shown(const ssl_st* connection) {
     const X509* certificate = SSL_get0_peer_certificate(connection);
     return certificate == nullptr ? std::vector<std::string>{} : names_in(certificate);
+}
+
+consensus::KeyChain keys_shown(const ssl_st* connection, const consensus::KeyList& list) {
+    const X509* proven = SSL_get0_peer_certificate(connection);
+    if (proven == nullptr) return {};
+    const consensus::ServerKey key = pki::server_key_of(proven);
+    const bool is_listed =
+        std::ranges::any_of(list.keys, [&](const auto& one) { return one.second == key; });
+    return pki::key_chain_of(
+        proven, elements_of(is_listed ? nullptr : SSL_get_peer_cert_chain(connection)));
+}
+
+std::string certificate_shown(const ssl_st* connection) {
+    const X509* certificate = SSL_get0_peer_certificate(connection);
+    return certificate == nullptr ? "" : pki::pem_of(certificate);
+}
+
+bool may_act_as(Ordinal replica, const consensus::KeyChain& keys, const ServerKeys& listed) {
+    return !listed.list || consensus::may_act_as(replica, keys, listed.list());
 }
 
 }  // namespace quorate::peer

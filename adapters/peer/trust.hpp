@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "adapters/peer/files.hpp"
 #include "adapters/peer/signed_report.hpp"
 
 struct ssl_ctx_st;  // OpenSSL's SSL_CTX and SSL
@@ -41,12 +42,15 @@ struct Pem {
 struct Shown {
     std::vector<std::string> names;    // DNS names of its certificate
     std::optional<Distrust> distrust;  // nullopt: the certificate is one of this cluster
+    consensus::KeyChain keys = {};     // only its first key, if the certificate is distrusted
 };
 
 struct Judge {
     std::function<bool(const Shown&)> believes;  // false ends the handshake
     // The other end refused this agent's certificate; `why` is the short text of the TLS alert.
     std::function<void(const std::string& why)> refused = [](const std::string&) {};
+    // The other end has a Judge too, and has found here a certificate of no agent and another CA.
+    std::function<void()> expected_an_agent = [] {};
 };
 
 // Sets up `context` with the certificate, and with `judge`, which must outlive it, to check the
@@ -58,5 +62,12 @@ std::shared_ptr<ssl_ctx_st> server_context(const Pem& pem, const Judge& judge);
 
 // The DNS names in the certificate of a connection's client.
 std::vector<std::string> names_shown(const ssl_st* connection);
+// Its keys. Signatures are checked only if the first one is not in `list`.
+consensus::KeyChain keys_shown(const ssl_st* connection, const consensus::KeyList& list);
+// That certificate as PEM; empty: the client has shown none.
+std::string certificate_shown(const ssl_st* connection);
+
+// consensus::may_act_as() by the present list. True where there is no list.
+bool may_act_as(Ordinal replica, const consensus::KeyChain& keys, const ServerKeys& listed);
 
 }  // namespace quorate::peer

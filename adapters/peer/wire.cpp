@@ -107,6 +107,8 @@ static Result<Pem> read(const Files& files, End end) {
                        files.key);
     if (const auto distrusted = distrust(cert, ca, end))
         return refused(distrusted->cause + ": " + meaning_of(distrusted->doubt), files.cert);
+    if (const auto& admissions = files.server_keys.admissions; !admissions.empty())
+        cert += QUORATE_TRY(read_pem(admissions));
     return Pem{std::move(ca), std::move(cert), std::move(key)};
 }
 

@@ -46,6 +46,7 @@ class CurrentPem {
     // explains more than a TLS alert.
     Result<bool> refresh();
     const Pem& get() const { return *pem_; }  // after a refresh has succeeded
+    const ServerKeys& server_keys() const { return files_.server_keys; }
 
   private:
     Files files_;

@@ -65,7 +65,16 @@ Result<void> write_locked(const fs::path& dir, const Ca& ca) {
                                    {"former.crt", ca.former},
                                    {"former.key", ca.former_key},
                                    {"revision", std::to_string(ca.revision) + "\n"}});
+    if (ca.lock_out != 0) parts.push_back({"lock-out", std::to_string(ca.lock_out) + "\n"});
     return replace_set(dir, "ca", parts);
+}
+
+Result<Ca> with_next(Ca ca, std::optional<Instant> now) {
+    auto made = QUORATE_TRY(make_pair(now));
+    ca.certificates += made.certificate;
+    ca.next_key = std::move(made.key);
+    ++ca.revision;
+    return ca;
 }
 
 }  // namespace
@@ -82,11 +91,12 @@ Result<Ca> make_ca(std::optional<Instant> now) {
 
 Result<Ca> trust_next(const Ca& ca, std::optional<Instant> now) {
     if (stage_of(ca) != Stage::settled) return not_now("a CA rotation is already in progress");
-    auto made = QUORATE_TRY(make_pair(now));
-    Ca next = ca;
-    next.certificates += made.certificate;
-    next.next_key = std::move(made.key);
-    ++next.revision;
+    return with_next(ca, now);
+}
+
+Result<Ca> trust_next_for_lock_out(const Ca& ca, std::uint64_t lock_out) {
+    Ca next = QUORATE_TRY(with_next(ca, std::nullopt));
+    next.lock_out = lock_out;
     return next;
 }
 
@@ -143,6 +153,7 @@ Result<std::optional<Ca>> read_ca(const fs::path& dir) {
     ca.former = part("former.crt");
     ca.former_key = part("former.key");
     ca.revision = std::strtoull(part("revision").c_str(), nullptr, 10);
+    ca.lock_out = std::strtoull(part("lock-out").c_str(), nullptr, 10);
     return std::optional(std::move(ca));
 }
 

@@ -30,6 +30,9 @@ struct Ca {
     // PEM, of the one that signed before, as long as it is trusted: agents that have not taken this
     // step yet sign the cluster record with it (adapters/machine/seal.hpp).
     std::string former_key = {};
+    // The id of the lock-out that has made the newest CA, as long as an older one is trusted; else
+    // 0. An untrusted machine has the keys of those.
+    std::uint64_t lock_out = 0;
     bool operator==(const Ca&) const = default;
 };
 
@@ -42,6 +45,8 @@ Result<Ca> make_ca(std::optional<Instant> now = std::nullopt);
 Result<Ca> trust_next(const Ca& ca, std::optional<Instant> now = std::nullopt);
 Result<Ca> sign_by_next(const Ca& ca);
 Result<Ca> forget_former(const Ca& ca);
+// As trust_next(), but in any stage: the keys of a rotation that has begun have leaked too.
+Result<Ca> trust_next_for_lock_out(const Ca& ca, std::uint64_t lock_out);
 
 // Whether `newer` is a later step of `older`, or equal to it.
 bool follows(const Ca& newer, const Ca& older);

@@ -20,20 +20,27 @@ bool is_id_for(CaRollout kind, OperationId rollout, const Ca& ca) {
 OperationId id_for(CaRollout rollout, const Ca& ca, std::uint64_t random) {
     const std::vector<std::string> trusted = fingerprints_in(ca.certificates);
     const std::uint64_t upper = random & ~digest_mask;
-    const std::uint64_t digest = mix_text(mix(upper, static_cast<std::uint64_t>(rollout)),
-                                          trusted.empty() ? "" : trusted.front());
+    std::uint64_t digest = mix_text(mix(upper, static_cast<std::uint64_t>(rollout)),
+                                    trusted.empty() ? "" : trusted.front());
+    // A lock-out begins in any stage, so only the revision shows that it has begun.
+    if (rollout == CaRollout::lock_out) digest = mix(digest, ca.revision);
     return OperationId{upper | (digest & digest_mask) | 1};
 }
 
+OperationId second_rollout_of(OperationId lock_out) { return {scramble(lock_out.value) | 1}; }
+
 Result<Ca> ca_at(RolloutPoint point, OperationId rollout, const Ca& ca) {
     const Stage stage = stage_of(ca);
-    const bool begins = is_id_for(CaRollout::begin, rollout, ca);
+    const bool begins = is_id_for(CaRollout::begin, rollout, ca) ||
+                        (ca.lock_out != 0 && rollout.value == ca.lock_out);
     if (point == RolloutPoint::after_restarts)
         return begins && stage == Stage::next_is_trusted ? sign_by_next(ca) : ca;
     if (begins && stage == Stage::settled) return trust_next(ca);
-    if (is_id_for(CaRollout::finish, rollout, ca) && stage == Stage::next_signs)
-        return forget_former(ca);
-    return ca;
+    if (is_id_for(CaRollout::lock_out, rollout, ca))
+        return trust_next_for_lock_out(ca, rollout.value);
+    const bool finishes = is_id_for(CaRollout::finish, rollout, ca) ||
+                          (ca.lock_out != 0 && rollout == second_rollout_of({ca.lock_out}));
+    return finishes && stage == Stage::next_signs ? forget_former(ca) : ca;
 }
 
 bool has_expired(const Ca& ca) {

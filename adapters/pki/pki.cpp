@@ -90,6 +90,8 @@ struct Signer {
     Identity identity;
     std::vector<Certificate> trusted;
     std::vector<Certificate> former;
+    bool is_only_trusted_signer = false;  // the others are about to be dropped
+    Key agents_key;                       // null: each certificate has a new one
 };
 
 Result<Signer> signer_in(const fs::path& dir, Instant now) {
@@ -104,6 +106,10 @@ Result<Signer> signer_in(const fs::path& dir, Instant now) {
     signer.identity = std::move(identity);
     if (ca) signer.trusted = certificates_in(ca->certificates);
     if (ca) signer.former = certificates_in(ca->former);
+    signer.is_only_trusted_signer = ca && ca->lock_out != 0;
+    if (const auto key = QUORATE_TRY(read_file(dir / server_key_file)))
+        if (!(signer.agents_key = key_in(*key)))
+            return damaged("not a private key: " + openssl_text(), dir / server_key_file);
     return signer;
 }
 
@@ -126,7 +132,9 @@ enum class Missing { is_made, is_refused };
 // The functions below need the lock of take_turn() (file_set.hpp).
 Result<void> put_leaf(const fs::path& dir, const Leaf& leaf, const Signer& signer, Instant now) {
     const std::string where = crt_of(dir, leaf.file);
-    const auto made = QUORATE_TRY(issue({leaf.role, &signer.identity, leaf.names, now}, where));
+    Order order{leaf.role, &signer.identity, leaf.names, now};
+    if (leaf.role == Role::agent) order.key = signer.agents_key.get();
+    const auto made = QUORATE_TRY(issue(order, where));
     auto certificate = QUORATE_TRY(encoded(made.certificate.get(), where));
     auto own_key = QUORATE_TRY(encoded(made.key.get(), where));
     return replace_set(dir, leaf.file,
@@ -144,6 +152,11 @@ Result<bool> is_good(const fs::path& dir, const Leaf& leaf, const Signer& signer
     if (!trusted && signer_of(certificate, signer.former) == nullptr)
         return damaged("the certificate is not signed by the ca.crt in its directory",
                        crt_of(dir, leaf.file));
+    if (signer.is_only_trusted_signer && !signed_by(certificate, signer.identity.certificate.get()))
+        return false;
+    if (leaf.role == Role::agent && signer.agents_key &&
+        !belong_together(certificate, signer.agents_key.get()))
+        return false;
     const bool complete =
         std::all_of(leaf.names.begin(), leaf.names.end(),
                     [&](const std::string& name) { return covers(certificate, name); });

@@ -6,6 +6,7 @@
 //     peer.crt peer.key    a year; server and client at once, for both ports of etcd
 //     client.crt client.key    a year; client only
 //     agent-N.crt agent-N.key  a year; server and client at once, of replica N's agent alone
+//     server.key           on a server: the key that agent-N.crt always has (server_key.hpp)
 //     pairs                the files that these names link to (file_set.hpp)
 #pragma once
 
@@ -21,6 +22,7 @@ namespace quorate::pki {
 
 // The common name of client.crt. When etcd's authentication is on, it is the user's name.
 inline constexpr const char* client_name = "quorate client";
+inline constexpr const char* server_key_file = "server.key";
 
 // Creates the directory, or checks an existing one. A certificate is issued again when it is past
 // two thirds of its life, is not valid yet, was signed by a CA that is no longer trusted,

@@ -48,6 +48,8 @@ Profile profile_of(Role role) {
             return {"quorate peer", no_ca, signs, both, leaf_life};
         case Role::agent:
             return {"quorate agent", no_ca, signs, both, leaf_life};
+        case Role::server_key:
+            return {"", no_ca, signs, both, ca_life};
         case Role::client:
             break;
     }
@@ -163,7 +165,8 @@ std::string openssl_text() {
 
 Result<Identity> issue(const Order& order, const std::string& where) {
     Identity made;
-    made.key.reset(EVP_EC_gen("P-256"));
+    if (order.key != nullptr) EVP_PKEY_up_ref(order.key);
+    made.key.reset(order.key != nullptr ? order.key : EVP_EC_gen("P-256"));
     if (!made.key) return refused("cannot generate a key: " + openssl_text(), where);
     made.certificate = signed_certificate(order, made.key.get());
     if (!made.certificate) return refused("cannot create a certificate: " + openssl_text(), where);

@@ -26,7 +26,7 @@ struct Identity {
     Key key;
 };
 
-enum class Role { ca, peer, agent, client };
+enum class Role { ca, peer, agent, client, server_key };
 
 struct Order {
     Role role;
@@ -34,8 +34,9 @@ struct Order {
     std::vector<std::string> names = {};
     Instant now = {};
     std::optional<std::string> common_name = {};  // absent: the role's name; empty: no name
+    EVP_PKEY* key = nullptr;                      // that the certificate is for; nullptr: a new one
 };
-// A new key with its certificate. `where`: for errors.
+// The key with its certificate. `where`: for errors.
 Result<Identity> issue(const Order& order, const std::string& where);
 
 // As PEM.

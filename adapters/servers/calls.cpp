@@ -7,6 +7,7 @@
 #include "adapters/base/cause_names.hpp"
 #include "adapters/base/warn.hpp"
 #include "adapters/process/recorded_process.hpp"
+#include "adapters/servers/local_files.hpp"
 #include "core/wire/consensus.hpp"
 
 namespace quorate::servers {
@@ -114,28 +115,46 @@ http::Page page_of(const Result<std::string>& answer) {
 
 peer::Files certificate_files(const machine::Layout& layout, Ordinal self) {
     const std::string name = "agent-" + std::to_string(self.value);
-    return {layout.pki() / "ca.crt", layout.pki() / (name + ".crt"),
-            layout.pki() / (name + ".key")};
+    return {layout.pki() / "ca.crt", layout.pki() / (name + ".crt"), layout.pki() / (name + ".key"),
+            server_keys_of(layout)};
 }
 
-bool is_server_of_cluster(const peer::Shown& shown) {
-    return !shown.distrust && peer::agent_named(shown.names);
+bool may_call_door(const peer::Shown& shown) {
+    return (!shown.distrust && peer::agent_named(shown.names)) ||
+           shown.names == std::vector{std::string(pki::server_key_name)};
 }
 
 DoorClient::DoorClient(const machine::Layout& layout, Ordinal self, std::optional<Ordinal> peer)
-    : pem_(certificate_files(layout, self), peer::End::client),
-      judge_{[this, peer](const peer::Shown& shown) {
-          // A machine that waits to join has no data, and a certificate that names no agent.
-          if (shown.distrust && peer::agent_named(shown.names)) doubt_ = shown.distrust->doubt;
-          return is_server_of_cluster(shown) && (!peer || peer::agent_named(shown.names) == peer);
-      }} {}
+    : peer_(peer),
+      pem_(certificate_files(layout, self), peer::End::client),
+      judge_{std::bind_front(&DoorClient::accepts, this)} {}
+
+bool DoorClient::accepts(const peer::Shown& shown) {
+    // A machine that waits to join has no data, and a certificate that names no agent.
+    const auto replica = peer::agent_named(shown.names);
+    if (replica && shown.distrust) doubt_ = shown.distrust->doubt;
+    if (!replica || shown.distrust || peer_.value_or(*replica) != *replica) return false;
+    answered_.replica = *replica;
+    keys_ = shown.keys;
+    if (has_accepted_key()) return true;
+    doubt_ = peer::Doubt::unlisted_key;
+    return false;
+}
+
+bool DoorClient::has_accepted_key() {
+    answered_.standing = standing_of(answered_.replica, keys_, pem_.server_keys().list());
+    return peer_ ? answered_.standing == consensus::Standing::listed
+                 : answered_.standing != consensus::Standing::unlisted;
+}
 
 Result<std::string> DoorClient::post(const DoorUrl& door, std::string_view path, std::string body,
                                      Span deadline, std::size_t answer_max) {
     doubt_.reset();
-    // An open connection still uses the old files.
-    if (QUORATE_TRY(pem_.refresh())) http_ = http::Client();
+    // An open connection still uses the old files, and may lead to a server that was removed. Only
+    // one may be open, since the keys are those of the last handshake.
     const std::string url = url_of(door.host, door.port);
+    const bool has_moved = std::exchange(url_, url) != url;
+    if (QUORATE_TRY(pem_.refresh()) || has_moved || !has_accepted_key()) http_ = http::Client();
     http::Request request = post_to(url + std::string(path), std::move(body));
     request.secure = [this](ssl_ctx_st* context) { equip(context, pem_.get(), judge_); };
     request.body_max = answer_max;
@@ -143,22 +162,23 @@ Result<std::string> DoorClient::post(const DoorUrl& door, std::string_view path,
 }
 
 std::string describe_certificate(peer::Doubt doubt) {
+    if (doubt == peer::Doubt::unlisted_key) return "answers with a key that is not listed here";
     return doubt == peer::Doubt::expired
                ? "answers with a certificate that is not valid by this machine's clock"
                : "answers with a certificate of another CA";
 }
 
-Result<std::string> post_as_stranger(const DoorUrl& door, const std::string& cas, std::string body,
-                                     Span deadline) {
-    const peer::Judge judge{is_server_of_cluster};
+Result<std::string> post_as_stranger(const DoorUrl& door, const std::optional<JoinKeys>& keys,
+                                     std::string body, Span deadline) {
+    const peer::Judge judge{[&](const peer::Shown& shown) {
+        return !keys || (!shown.keys.empty() && shown.keys.front().key == keys->door);
+    }};
     const std::string url = url_of(door.host, door.port);
     http::Request request = post_to(url + std::string(join_path), std::move(body));
     request.body_max = packet_size_max;
     request.secure = [&](ssl_ctx_st* context) {
-        equip(context, {cas, "", ""}, judge);
-        if (cas.empty())
-            SSL_CTX_set_cert_verify_callback(
-                context, [](X509_STORE_CTX*, void*) { return 1; }, nullptr);
+        equip(context, keys ? peer::Pem{"", keys->own.certificates, keys->own.key} : peer::Pem{},
+              judge);
     };
     return answer_in(http::fetch(request, deadline), url);
 }

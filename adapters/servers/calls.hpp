@@ -10,6 +10,7 @@
 #include "adapters/http/server.hpp"
 #include "adapters/machine/layout.hpp"
 #include "adapters/peer/wire.hpp"
+#include "adapters/pki/server_key.hpp"
 #include "adapters/servers/network.hpp"
 #include "core/consensus/protocol.hpp"
 
@@ -61,10 +62,18 @@ http::Page page_of(const Result<std::string>& answer);
 
 peer::Files certificate_files(const machine::Layout& layout, Ordinal self);
 
-// Keeps its connection between calls. May be used from any thread, one call at a time.
+// The other end of a connection that has an agent's certificate of this cluster.
+struct OtherServer {
+    Ordinal replica;  // that the certificate names
+    consensus::Standing standing = consensus::Standing::unlisted;
+};
+
+// Sends nothing to a key that is not listed. Keeps its connection between calls. May be used from
+// any thread, one call at a time.
 class DoorClient {
   public:
-    // `peer`: the replica that must answer; absent: any server of the cluster may.
+    // `peer`: the replica that must answer; absent: any server of the cluster may, also one that
+    // was admitted later than this server knows.
     DoorClient(const machine::Layout& layout, Ordinal self, std::optional<Ordinal> peer);
     DoorClient(const DoorClient&) = delete;
     DoorClient& operator=(const DoorClient&) = delete;
@@ -74,8 +83,17 @@ class DoorClient {
                              Span deadline, std::size_t answer_max = packet_size_max);
     // Set if a machine answered the last call, but with a certificate that is not trusted here.
     std::optional<peer::Doubt> doubt() const { return doubt_; }
+    // The server that has answered, after a call has succeeded.
+    const OtherServer& answered() const { return answered_; }
 
   private:
+    bool accepts(const peer::Shown& shown);
+    bool has_accepted_key();
+
+    const std::optional<Ordinal> peer_;
+    std::string url_;  // of the last call
+    OtherServer answered_;
+    consensus::KeyChain keys_;  // of the last handshake
     std::optional<peer::Doubt> doubt_;
     peer::CurrentPem pem_;
     const peer::Judge judge_;
@@ -85,13 +103,20 @@ class DoorClient {
 // Completes "the server at ADDRESS ...", for a result of DoorClient::doubt().
 std::string describe_certificate(peer::Doubt doubt);
 
-// For a machine that has no certificate yet. `cas`: PEM; empty: any machine may answer.
-Result<std::string> post_as_stranger(const DoorUrl& door, const std::string& cas, std::string body,
-                                     Span deadline);
+// For a machine that asks to be listed. Each end proves that it holds its key.
+struct JoinKeys {
+    pki::ServerIdentity own;
+    consensus::ServerKey door;
+};
+// Without `keys`, any machine may answer.
+Result<std::string> post_as_stranger(const DoorUrl& door, const std::optional<JoinKeys>& keys,
+                                     std::string body, Span deadline);
 
 // A door shows its certificate to all, and checks a caller's certificate only if it shows one.
 // `judge` must outlive the result.
 std::shared_ptr<ssl_ctx_st> door_context(const peer::Pem& pem, const peer::Judge& judge);
-bool is_server_of_cluster(const peer::Shown& shown);
+// An agent's certificate of this cluster, or that of JoinKeys::own. The door looks at the key
+// later.
+bool may_call_door(const peer::Shown& shown);
 
 }  // namespace quorate::servers

@@ -2,12 +2,17 @@
 
 #include <sys/stat.h>
 
+#include <mutex>
+
+#include "adapters/base/file_stamps.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/sha256.hpp"
 #include "adapters/json/codec.hpp"
 #include "adapters/json/text.hpp"
+#include "adapters/peer/trust.hpp"
 #include "adapters/servers/network.hpp"
 #include "core/base/limits.hpp"
+#include "core/consensus/lock_out.hpp"
 #include "core/wire/consensus.hpp"
 
 namespace quorate::servers {
@@ -16,6 +21,16 @@ namespace {
 struct AddressOfReplica {
     Ordinal replica;
     std::string address;
+};
+
+struct KeyOfReplica {
+    Ordinal replica;
+    std::string key;
+};
+
+struct WrittenKeyList {
+    std::vector<KeyOfReplica> keys = {};
+    std::uint64_t admissions = 0;
 };
 
 // With its addresses as a list.
@@ -71,6 +86,22 @@ struct quorate::JsonFields<quorate::servers::AddressOfReplica> {
 };
 
 template <>
+struct quorate::JsonFields<quorate::servers::KeyOfReplica> {
+    static void of(auto& field, auto& x) {
+        field("replica", x.replica);
+        field("key", x.key);
+    }
+};
+
+template <>
+struct quorate::JsonFields<quorate::servers::WrittenKeyList> {
+    static void of(auto& field, auto& x) {
+        field("keys", x.keys);
+        field("admissions", x.admissions);
+    }
+};
+
+template <>
 struct quorate::JsonFields<quorate::servers::WrittenServer> {
     static void of(auto& field, auto& x) {
         field("replica", x.server.self.replica);
@@ -99,6 +130,17 @@ std::string checksum_of(std::string_view bytes) {
 
 std::filesystem::path membership_file(const std::filesystem::path& config_dir) {
     return config_dir / "server.json";
+}
+
+// Empty, so that no key is trusted, if the file is missing or damaged.
+consensus::KeyList read_key_list(const std::filesystem::path& file) {
+    const std::string text = read_file(file).value_or(std::nullopt).value_or("");
+    const WrittenKeyList written =
+        decoded_strictly<WrittenKeyList>(json_in(text), file).value_or(WrittenKeyList());
+    consensus::KeyList list{{}, written.admissions};
+    for (const auto& [replica, key] : written.keys)
+        list.keys[replica] = {key};
+    return list;
 }
 
 }  // namespace
@@ -140,7 +182,47 @@ Result<std::optional<consensus::Acceptor>> read_acceptor(const machine::Layout& 
 
 Result<void> write_acceptor(const machine::Layout& layout, const consensus::Acceptor& acceptor) {
     const std::string bytes = wire::encode(acceptor);
-    return replace_file(layout.acceptor(), checksum_of(bytes) + bytes);
+    QUORATE_TRY(replace_file(layout.acceptor(), checksum_of(bytes) + bytes));
+    return write_key_list(layout, acceptor);
+}
+
+Result<void> write_key_list(const machine::Layout& layout, const consensus::Acceptor& acceptor) {
+    if (!acceptor.accepted) return {};
+    const consensus::KeyList list = key_list_of(*acceptor.accepted);
+    if (list == read_key_list(layout.key_list())) return {};
+    WrittenKeyList written{{}, list.admissions};
+    for (const auto& [replica, key] : list.keys)
+        written.keys.push_back({replica, key.value});
+    return replace_file(layout.key_list(), json_lines(encoded(written)) + "\n");
+}
+
+peer::ServerKeys server_keys_of(const machine::Layout& layout) {
+    struct Cached {
+        std::mutex mutex;
+        std::vector<FileStamp> stamps;
+        consensus::KeyList list;
+    };
+    return {layout.admissions(), [file = layout.key_list(), cached = std::make_shared<Cached>()] {
+                const std::lock_guard lock(cached->mutex);
+                const std::vector<FileStamp> stamps = stamps_of({file});
+                if (std::exchange(cached->stamps, stamps) != stamps || cached->list.keys.empty())
+                    cached->list = read_key_list(file);
+                return cached->list;
+            }};
+}
+
+Result<pki::ServerIdentity> read_identity(const machine::Layout& layout) {
+    const pki::ServerIdentity identity{QUORATE_TRY(read_file(layout.server_key())).value_or(""),
+                                       QUORATE_TRY(read_file(layout.admissions())).value_or("")};
+    if (peer::belong_together(identity.certificates, identity.key)) return identity;
+    return refused(
+        "or server.crt beside it is missing or damaged; " + std::string(step_for_damaged_file),
+        layout.server_key());
+}
+
+Result<void> write_identity(const machine::Layout& layout, const pki::ServerIdentity& identity) {
+    QUORATE_TRY(replace_file(layout.server_key(), identity.key));
+    return replace_file(layout.admissions(), identity.certificates);
 }
 
 Result<std::optional<Membership>> read_membership(const std::filesystem::path& config_dir) {

@@ -2,6 +2,8 @@
 //
 //     D/cluster/server.json    its name, its options, and where the others were
 //     D/cluster/acceptor       its part in the consensus
+//     D/cluster/server.key     its identity, with server.crt
+//     D/cluster/server-keys.json   the keys that it takes for those of the other servers
 //     CONFIG/server.json       outside of D: how to join again when D is empty
 #pragma once
 
@@ -12,7 +14,9 @@
 
 #include "adapters/base/result.hpp"
 #include "adapters/machine/layout.hpp"
+#include "adapters/peer/files.hpp"
 #include "adapters/pki/clients.hpp"
+#include "adapters/pki/server_key.hpp"
 #include "core/consensus/contacts.hpp"
 
 namespace quorate::servers {
@@ -55,7 +59,17 @@ Result<void> write_local_server(const machine::Layout& layout, const LocalServer
 // nullopt: the file is missing or damaged, so the server needs a new acceptor. Refused: a newer
 // release has written it.
 Result<std::optional<consensus::Acceptor>> read_acceptor(const machine::Layout& layout);
+// Also calls write_key_list().
 Result<void> write_acceptor(const machine::Layout& layout, const consensus::Acceptor& acceptor);
+// The list is a file of its own, so a server whose acceptor is damaged still knows the others. It
+// stays as it is if the acceptor has accepted nothing.
+Result<void> write_key_list(const machine::Layout& layout, const consensus::Acceptor& acceptor);
+// Reads the list again whenever its file has changed.
+peer::ServerKeys server_keys_of(const machine::Layout& layout);
+
+// Refused: a file is missing or damaged. No other machine has a copy of it.
+Result<pki::ServerIdentity> read_identity(const machine::Layout& layout);
+Result<void> write_identity(const machine::Layout& layout, const pki::ServerIdentity& identity);
 
 struct Membership {
     ServerOptions options;                  // its doors include the addresses of all other servers

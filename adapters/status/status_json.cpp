@@ -20,7 +20,11 @@ struct JsonFields<Restore> {
 
 template <>
 struct JsonFields<Rollout> {
-    static void of(auto& field, auto& x) { field("only", x.only); }
+    static void of(auto& field, auto& x) {
+        field("only", x.only);
+        field("next", x.next, may_be_missing);
+        field("previous", x.previous, may_be_missing);
+    }
 };
 
 template <>

@@ -1,5 +1,6 @@
 #include "core/consensus/change.hpp"
 
+#include "core/consensus/lock_out.hpp"
 #include "core/consensus/roster.hpp"
 #include "core/consensus/set_claim.hpp"
 
@@ -64,8 +65,11 @@ struct Apply {
     }
     std::optional<Refused> operator()(const CancelRemovals&) const {
         for (const auto& [replica, server] : state.servers)
-            state.desired = with_replica(state.desired, replica);
+            if (!server.is_untrusted) state.desired = with_replica(state.desired, replica);
         return std::nullopt;
+    }
+    std::optional<Refused> operator()(const LockOut& change) const {
+        return lock_out(change, state);
     }
     std::optional<Refused> operator()(const WriteFiles& write) const {
         if (state.files == write.files) return std::nullopt;

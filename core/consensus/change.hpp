@@ -29,17 +29,26 @@ struct GiveUpAcceptors {
     std::vector<Ordinal> lost;  // sorted
 };
 
+// What a machine has proven when it asks to be listed.
+struct Credentials {
+    ServerKey key = {};
+    // SharedState::files_revision of the token that it has shown, which may be replaced before the
+    // change is made. Absent: it is on this machine, and has shown none.
+    std::optional<std::uint64_t> token_revision = {};
+};
+
 // Lists a server and makes its replica desired (roster.hpp).
 struct AdmitServer {
     std::string name;
     ServerId id;
     ServerId replaces;  // the listed server of the same name, which is lost; 0: none
+    Credentials credentials = {};
 };
 // Its replica is no longer desired. It stays listed until its member is removed.
 struct RemoveServer {
     ServerId id;
 };
-// Every listed server is desired again.
+// Every listed server is desired again, unless it is locked out.
 struct CancelRemovals {};
 // Compare-and-swap on SharedState::files_revision.
 struct WriteFiles {
@@ -54,11 +63,19 @@ struct SetClaim {
     std::string name;
     ServerId id;
     RunningMember member;  // needed for a server that is not listed yet
+    Credentials credentials = {};
 };
 
-using Change =
-    std::variant<Read, WriteRecord, AcquireLease, RenewLease, ReleaseLease, SetDesired,
-                 GiveUpAcceptors, AdmitServer, RemoveServer, CancelRemovals, WriteFiles, SetClaim>;
+// Begins a lock-out (lock_out.hpp).
+struct LockOut {
+    std::vector<ServerId> untrusted;  // empty: no listed server is affected
+    WriteFiles files;                 // without a token
+    Operation restarts;
+};
+
+using Change = std::variant<Read, WriteRecord, AcquireLease, RenewLease, ReleaseLease, SetDesired,
+                            GiveUpAcceptors, AdmitServer, RemoveServer, CancelRemovals, WriteFiles,
+                            SetClaim, LockOut>;
 
 struct Asker {
     Ordinal replica;

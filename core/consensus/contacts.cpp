@@ -13,6 +13,9 @@ namespace {
 constexpr Span report_of_original_lasts = seconds(5);
 // A copy is not to take over while the original reboots.
 constexpr Span answer_of_original_lasts = minutes(2);
+// A removed server calls every second, and a member is removed in less than this.
+constexpr Span removed_server_stops_within = seconds(15);
+constexpr Span suspicion_lasts = minutes(2);
 
 // Only the sole acceptor can tell. Any other server may just have missed the last proposals.
 bool went_back_to_being_alone(const Greeting& from, const OwnSide& own) {
@@ -51,10 +54,8 @@ Span Contacts::silence_of(Ordinal replica, Instant now) const {
 
 Reception Contacts::meet(const Greeting& from, const std::string& seen_at, const OwnSide& own,
                          Instant now) {
-    if (is_split_from(from, own)) return Reception::split;
-    if (own.state != nullptr && from.give_ups <= own.give_ups &&
-        was_removed(*own.state, from.server))
-        return Reception::removed;
+    if (const Reception refusal = reception_of_unlisted(from, own); refusal != Reception::unlisted)
+        return refusal;
     const Ordinal replica = from.server.replica;
     if (replica == self_) return Reception::duplicate;
 
@@ -87,6 +88,20 @@ void Contacts::forget_unlisted(const SharedState& state, Instant now) {
             unlisted.push_back(replica);
     for (const Ordinal replica : unlisted)
         addresses_.erase(replica);
+}
+
+Reception reception_of_unlisted(const Greeting& from, const OwnSide& own) {
+    if (is_split_from(from, own)) return Reception::split;
+    const bool is_removed = own.state != nullptr && from.give_ups <= own.give_ups &&
+                            was_removed(*own.state, from.server);
+    return is_removed ? Reception::removed : Reception::unlisted;
+}
+
+void UnlistedCallers::note(const std::string& address, bool is_removed_server, Instant now) {
+    if (now >= std::exchange(last_call_, now) + silent_after) first_call_ = now;
+    if (is_removed_server && now < first_call_ + removed_server_stops_within) return;
+    suspect_ = address;
+    suspected_until_ = now + suspicion_lasts;
 }
 
 void OriginalMachine::note(const std::string& address, bool is_first_hand, Instant now) {

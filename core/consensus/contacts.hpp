@@ -30,6 +30,7 @@ enum class Reception : std::uint8_t {
     removed,    // it must stop, and set its data aside
     duplicate,  // it runs on another machine too, and two acceptors must never share a name
     split,      // a person has given this server up, but it has a quorum of its own
+    unlisted,   // its key is not in the receiver's list; it may send a newer proposal
 };
 
 // The state of the server that receives a greeting.
@@ -72,6 +73,26 @@ class Contacts {
     Instant started_at_;
     Addresses addresses_;
     SmallMap<Ordinal, Contact> contacts_;
+};
+
+// The answer to a greeting whose sender has no listed key. Nothing in that greeting is believed, so
+// it changes nothing here.
+Reception reception_of_unlisted(const Greeting& from, const OwnSide& own);
+
+// Callers with a certificate of the cluster's CA and without a listed key. A server that was just
+// removed is one of them, but it gives its true name, and stops when it is answered.
+class UnlistedCallers {
+  public:
+    // `is_removed_server`: it calls by the name that it had before its removal.
+    void note(const std::string& address, bool is_removed_server, Instant now);
+    // The address of one that has lately given another name, or kept calling; empty: none has.
+    std::string suspect(Instant now) const { return now < suspected_until_ ? suspect_ : ""; }
+
+  private:
+    Instant first_call_;  // of those that have followed each other closely
+    Instant last_call_;
+    std::string suspect_;
+    Instant suspected_until_;
 };
 
 // Another machine that runs as this server, as a server without a quorum comes to know it.

@@ -59,7 +59,7 @@ std::variant<AdmitServer, AdmissionRefusal> plan_admission(const Applicant& appl
                                 minor_text(*release) + ", or name a binary of that release"};
     const auto namesake = server_named(state, applicant.name);
     if (!namesake || namesake->id == applicant.id)
-        return AdmitServer{applicant.name, applicant.id, {}};
+        return AdmitServer{applicant.name, applicant.id, {}, applicant.credentials};
 
     const Ordinal replica = namesake->replica;
     const std::string* known = contacts.addresses().find(replica);
@@ -74,7 +74,7 @@ std::variant<AdmitServer, AdmissionRefusal> plan_admission(const Applicant& appl
                                     std::to_string(unresponsive_after.us / 1'000'000) +
                                     " s; try again after that, or give another name with --name",
                                 applicant.is_unattended};
-    return AdmitServer{applicant.name, applicant.id, namesake->id};
+    return AdmitServer{applicant.name, applicant.id, namesake->id, applicant.credentials};
 }
 
 bool is_server_name(const std::string& name) {

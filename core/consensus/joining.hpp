@@ -55,6 +55,7 @@ struct Applicant {
     std::string address;
     Version etcd;
     bool is_unattended = false;  // it has lost its data, and asks with the token that it remembers
+    Credentials credentials = {};
 };
 
 struct AdmissionRefusal {

@@ -83,6 +83,8 @@ class Participant {
     bool holds_lease(Fence fence, Instant until) const;
     // The replicas whose acceptors are silent, if the others are no quorum; otherwise empty.
     std::vector<Ordinal> missing() const;
+    // The own one, and those that have lately sent a poll.
+    AcceptorSet acceptors_in_reach() const;
     Instant wake_at() const { return wake_at_; }
 
     // Requests are carried out one after the other.
@@ -114,7 +116,6 @@ class Participant {
     void answer(Ordinal to);
     void take_poll(Ordinal from, const Poll& theirs);
     Poll own_poll(bool is_reply) const;
-    AcceptorSet acceptors_in_reach() const;
     bool quorum_is_in_reach() const;
     void count(const Acceptor& answer);
     void learn(const Proposal& chosen);

@@ -12,6 +12,7 @@
 #include "core/base/ids.hpp"
 #include "core/base/instant.hpp"
 #include "core/base/small_map.hpp"
+#include "core/consensus/key_list.hpp"
 #include "core/model/policy.hpp"
 #include "core/model/record.hpp"
 
@@ -34,6 +35,8 @@ struct ListedServer {
     std::string name;  // for people
     ServerId id;
     std::uint64_t admission = 0;  // SharedState::admissions just after it has joined
+    ServerKey key = {};
+    bool is_untrusted = false;  // it is locked out, and listed only until its member is removed
     bool operator==(const ListedServer&) const = default;
 };
 

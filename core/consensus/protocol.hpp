@@ -43,7 +43,7 @@ struct Hello {
 struct HelloReply {
     std::uint64_t boot = 0;  // by this a machine recognizes itself
     std::string cluster;     // its name; empty: this machine waits for a cluster too
-    std::string cas;         // PEM
+    ServerKey key;           // of the server that answers
     Instant wall;
     bool serves = false;                       // so all its ports are open
     Addresses others = {};                     // of the other acceptors that answer it
@@ -60,10 +60,11 @@ struct JoinRequest {
     bool is_unattended = false;                 // as in an Applicant
 };
 struct JoinReply {
-    std::string refusal;  // empty: the server is listed in `chosen`
+    std::string refusal;  // empty: the change is made
     bool is_passing = false;
-    std::optional<Proposal> chosen = {};
+    std::optional<Proposal> chosen = {};  // only for a machine whose key it lists
     Addresses addresses = {};
+    std::string certificates = {};  // PEM: the KeyChain of that key
 };
 
 // ---- from the agent and from commands on the same machine
@@ -93,6 +94,9 @@ struct ServerView {
     std::string split_from;          // not empty: a server there belongs to the other side
     std::vector<Ordinal> acceptors;
     std::optional<Ordinal> given_up_by = {};  // is_given_up_by()
+    std::string unlisted_caller = {};         // UnlistedCallers::suspect()
+    // Participant::acceptors_in_reach(). A server that cannot write to its disk only answers.
+    std::vector<Ordinal> taking_part = {};
 };
 
 struct Packet {

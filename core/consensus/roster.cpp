@@ -43,7 +43,22 @@ bool was_removed(const SharedState& state, const ServerName& server) {
     return server.admission <= state.admissions && server_with_id(state, server.id) != server;
 }
 
+std::optional<Refused> check_credentials(ServerId id, const Credentials& credentials,
+                                         const SharedState& state) {
+    if (credentials.token_revision.value_or(state.files_revision) != state.files_revision)
+        return Refused{Refusal::not_reachable, "the cluster's token may just have changed"};
+    for (const auto& [replica, server] : state.servers) {
+        const bool has_key = server.key == credentials.key;
+        if (server.id == id ? !has_key : has_key && server.key != ServerKey{})
+            return Refused{Refusal::not_possible,
+                           "this machine has only a part of the files of server " + server.name +
+                               "; move its directory away, and join again"};
+    }
+    return std::nullopt;
+}
+
 std::optional<Refused> admit(const AdmitServer& server, SharedState& state) {
+    if (auto refusal = check_credentials(server.id, server.credentials, state)) return refusal;
     if (server_with_id(state, server.id)) return std::nullopt;
     const auto namesake = server_named(state, server.name);
     if (namesake && namesake->id != server.replaces)
@@ -53,7 +68,7 @@ std::optional<Refused> admit(const AdmitServer& server, SharedState& state) {
         return Refused{Refusal::precondition, "the cluster has " +
                                                   std::to_string(limits::replicas_max) +
                                                   " servers, which is the most; remove one first"};
-    state.servers[*replica] = {server.name, server.id, ++state.admissions};
+    state.servers[*replica] = {server.name, server.id, ++state.admissions, server.credentials.key};
     state.desired = with_replica(state.desired, *replica);
     return std::nullopt;
 }

@@ -25,6 +25,11 @@ std::optional<ServerName> server_with_id(const SharedState& state, ServerId id);
 // False for a server that has joined after this state.
 bool was_removed(const SharedState& state, const ServerName& server);
 
+// Refuses a machine that asks for the server `id` with a token that may have been replaced, with
+// another key than that server's, or with the key of another server.
+std::optional<Refused> check_credentials(ServerId id, const Credentials& credentials,
+                                         const SharedState& state);
+
 // The changes AdmitServer and RemoveServer. Each may be repeated. With a refusal, `state` is
 // unchanged.
 std::optional<Refused> admit(const AdmitServer& server, SharedState& state);

@@ -42,7 +42,8 @@ std::optional<Refused> list_adopter(const SetClaim& change, SharedState& state) 
     if (change.member.cluster_id != state.record->cluster_id)
         return Refused{Refusal::not_possible,
                        "this member belongs to another etcd cluster than the adopted members"};
-    state.servers[change.replica] = {change.name, change.id, ++state.admissions};
+    state.servers[change.replica] = {change.name, change.id, ++state.admissions,
+                                     change.credentials.key};
     state.desired = with_replica(state.desired, change.replica);
     state.record->replicas[change.replica] = foreign_entry(change.member);
     return std::nullopt;
@@ -63,6 +64,7 @@ std::optional<Refused> set_claim(const SetClaim& change, const Asker& asker, Sha
         state.record ? state.record->replicas.find(change.replica) : nullptr;
     if (entry == nullptr || !is_unadopted(change.claim))
         return Refused{Refusal::not_possible, "the record does not have this member"};
+    if (auto refusal = check_credentials(change.id, change.credentials, state)) return refusal;
     const bool is_listed = server_with_id(state, change.id).has_value();
     // After its agent has left, this replica may have another one, which the change is not about.
     if (!is_listed && change.claim != VolumeClaim::adopting) return std::nullopt;

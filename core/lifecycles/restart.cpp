@@ -99,6 +99,7 @@ bool turn_is_abandoned(const State& state) {
     const Ordinal holder = *facts.record->turn;
     if (!facts.desired->includes(holder)) return true;
     const bool reverts = running_rollout(facts) != nullptr &&
+                         !is_lock_out(*facts.record->operation) &&
                          stage_is(facts, OperationStage::open) && !serves(facts, holder);
     return !reverts && turn_has_expired(state) && !holder_may_still_stop(state, holder);
 }

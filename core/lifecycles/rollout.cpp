@@ -63,6 +63,7 @@ bool own_start_has_failed(const State& state) {
 }
 // Its agent may be unable to report that itself.
 bool restarted_replica_is_silent(const State& state) {
+    if (is_lock_out(*state.facts.record->operation)) return false;
     return is_open(state) && turn_has_expired(state) &&
            !serves(state.facts, *state.facts.record->turn);
 }
@@ -172,7 +173,13 @@ void keep_generation(const State& state, RolloutTurn& turn) {
     turn.commands.emplace_back(KeepGeneration{id_of(state)});
 }
 void finish(const State& state, RolloutTurn& turn) {
-    write(state, turn, with_stage(state.facts, OperationStage::done));
+    const OperationId next = running_rollout(state.facts)->next;
+    if (next == OperationId{})
+        return write(state, turn, with_stage(state.facts, OperationStage::done));
+    Operation second = *state.facts.record->operation;
+    second.id = next;
+    second.what = Rollout{.previous = id_of(state)};
+    write(state, turn, with_request(state.facts, std::move(second)));
 }
 void park(const State& state, RolloutTurn& turn) {
     turn.next.reason = turn.detail = why_stuck(state);

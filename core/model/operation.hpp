@@ -34,6 +34,9 @@ struct Restore {
 struct Rollout {
     std::optional<Ordinal> only = {};      // absent: every desired replica
     Span raises_election_timeout_to = {};  // for slow disks; 0: a person has asked for it
+    // A lock-out has two rollouts, and the second begins in the write that ends the first.
+    OperationId next = {};      // of the first: the id of the second
+    OperationId previous = {};  // of the second: the id of the first
     bool operator==(const Rollout&) const = default;
 };
 

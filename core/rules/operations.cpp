@@ -79,6 +79,12 @@ bool stage_is(const Facts& facts, OperationStage stage) {
     return facts.record && facts.record->operation && facts.record->operation->stage == stage;
 }
 
+bool is_lock_out(const Operation& operation) {
+    const auto* rollout = std::get_if<Rollout>(&operation.what);
+    return rollout != nullptr &&
+           (rollout->next != OperationId{} || rollout->previous != OperationId{});
+}
+
 std::string refusal_of(const Operation& request, const Facts& facts) {
     if (!facts.record_unreadable.empty())
         return "the cluster record cannot be read: " + facts.record_unreadable;
@@ -154,8 +160,9 @@ bool generation_is_untried(const ClusterRecord& record) {
 }
 
 bool is_on_trial_elsewhere(const ClusterRecord& record, Ordinal self) {
-    return record.operation && is_meant_for(*record.operation, self) && record.turn &&
-           record.turn != self && generation_is_untried(record);
+    if (!record.operation || !is_meant_for(*record.operation, self)) return false;
+    const bool needs_turn = std::get<Rollout>(record.operation->what).previous != OperationId{};
+    return (record.turn || needs_turn) && record.turn != self && generation_is_untried(record);
 }
 
 OperationId generation_to_start(const ClusterRecord& record, Ordinal self) {

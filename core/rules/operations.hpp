@@ -17,6 +17,9 @@ const Restore* running_restore(const Facts& facts);
 const Downgrade* running_downgrade(const Facts& facts);
 const Rollout* running_rollout(const Facts& facts);
 bool stage_is(const Facts& facts, OperationStage stage);
+// One of the two rollouts of a lock-out. They change no setting that could keep a replica from
+// serving, so they wait for a silent one instead of being reverted.
+bool is_lock_out(const Operation& operation);
 
 // Why this request cannot be written to the record; empty: it can.
 std::string refusal_of(const Operation& request, const Facts& facts);
@@ -34,6 +37,8 @@ VolumeIdentity restored_identity(const Facts& facts);
 bool generation_is_untried(const ClusterRecord& record);
 // Another replica has the turn of an open rollout, and none has served with its generation yet. If
 // that generation is bad, a second replica that started with it would cost the quorum.
+// The second rollout of a lock-out begins with a turn too, which needs a report of every replica:
+// one that has missed the end of the first would be left with a CA that no other trusts.
 bool is_on_trial_elsewhere(const ClusterRecord& record, Ordinal self);
 // The generation that an agent must start with, when no etcd runs on its volume. 0: the
 // configuration that the place keeps.

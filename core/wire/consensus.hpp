@@ -15,10 +15,13 @@ namespace quorate::wire {
 
 std::string encode(const consensus::Packet& packet);
 std::optional<consensus::Packet> decode_packet(std::string_view bytes);
+// Whether the bytes are one body with this index in Packet::body. Decodes nothing of that body.
+bool has_body(std::string_view bytes, std::size_t index);
 
-// nullopt also for a packet with another body.
+// nullopt also for a packet with another body, which is not decoded.
 template <class Body>
 std::optional<Body> decode_body(std::string_view bytes) {
+    if (!has_body(bytes, consensus::Packet{Body{}}.body.index())) return std::nullopt;
     auto packet = decode_packet(bytes);
     Body* body = packet ? std::get_if<Body>(&packet->body) : nullptr;
     return body == nullptr ? std::nullopt : std::optional(std::move(*body));

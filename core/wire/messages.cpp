@@ -101,6 +101,17 @@ std::optional<consensus::Packet> decode_packet(std::string_view bytes) {
     return packet;
 }
 
+bool has_body(std::string_view bytes, std::size_t index) {
+    CodedInputStream in(reinterpret_cast<const std::uint8_t*>(bytes.data()),
+                        static_cast<int>(bytes.size()));
+    const std::uint32_t first = shape_of<consensus::Packet>().fields.front().number;
+    int size = 0;
+    return in.ReadTag() == tag_of(first + static_cast<std::uint32_t>(index)) &&
+           in.ReadVarintSizeAsInt(&size) &&
+           static_cast<std::size_t>(size) ==
+               bytes.size() - static_cast<std::size_t>(in.CurrentPosition());
+}
+
 std::string encode(const consensus::Acceptor& acceptor) { return encode_as(acceptor); }
 
 std::variant<consensus::Acceptor, WireError> decode_acceptor(std::string_view bytes) {

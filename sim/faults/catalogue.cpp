@@ -142,7 +142,8 @@ constexpr FaultKind kinds[] = {
     {false_reports,  "false reports", process, transient,     Shape::replica_number, lasting, 0, 5},
     // To a snapshot of this replica that lacks so many of its newest log entries.
     {restore,        "restore",       person,  operator_step, Shape::replica_number, at_once, 0, 100},
-    // Rolling restarts, asked of this replica's agent. The number of "set" is a GenerationFlaw.
+    // Rolling restarts, asked of this replica's agent. The number of "set" is a GenerationFlaw;
+    // 6, which only scenarios use, stands for the two rolling restarts of a lock-out.
     {Fault::set,     "set",           person,  operator_step, Shape::replica_number, at_once, 0, 5},
     {restart,        "restart",       person,  operator_step, Shape::replica,        at_once, 0, 0},
     {roll_upgrade,   "roll upgrade",  person,  operator_step, Shape::replica_release, at_once, 30'616, 0},

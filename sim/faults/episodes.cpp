@@ -227,8 +227,8 @@ bool Episodes::apply_now(const Episode& episode) {
         case Fault::restore:
             return world_.restore(one, episode.number);
         case Fault::set:
-            return world_.roll({static_cast<GenerationFlaw>(episode.number % 6)}, std::nullopt,
-                               one);
+            return world_.roll({static_cast<GenerationFlaw>(episode.number % 6)}, std::nullopt, one,
+                               episode.number == 6);
         case Fault::restart:
             return world_.roll({}, Ordinal{one}, one);
         case Fault::roll_upgrade:

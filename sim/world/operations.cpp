@@ -43,13 +43,16 @@ bool World::restore(std::uint8_t from, std::uint32_t missing) {
     return true;
 }
 
-bool World::roll(Generation generation, std::optional<Ordinal> only, std::uint8_t asked) {
+bool World::roll(Generation generation, std::optional<Ordinal> only, std::uint8_t asked,
+                 bool is_lock_out) {
     const auto agent = agent_to_ask(asked);
     if (!agent) return false;
     Operation request;
     request.id = next_operation_id();
     request.title = generation.etcd == Version{} ? "change of settings" : "upgrade of etcd";
-    request.what = Rollout{only};
+    const OperationId next = is_lock_out ? next_operation_id() : OperationId{};
+    request.what = Rollout{.only = only, .next = next};
+    if (is_lock_out) generations[next] = generation;
     generations[request.id] = generation;
     agents[*agent]->post(OperationRequested{std::move(request)});
     return true;

@@ -126,7 +126,8 @@ class World final : private EtcdWatcher {
     // What a person asks of the agents. Each returns false if no agent runs that could be asked.
     // The snapshot has the committed writes of this replica, but for the last ones.
     bool restore(std::uint8_t from, std::uint32_t missing);
-    bool roll(Generation generation, std::optional<Ordinal> only, std::uint8_t asked);
+    bool roll(Generation generation, std::optional<Ordinal> only, std::uint8_t asked,
+              bool is_lock_out = false);
     bool convert(Version to);  // prepares a downgrade to this minor release
     bool abort_operation(std::uint8_t asked);
     void swap(std::uint8_t a, std::uint8_t b);

@@ -436,6 +436,24 @@ TEST_F(Kubectl, TheAuthorityIsReplacedPodByPodWhileAClientWrites) {
     expect_writes_go_on();
 }
 
+TEST_F(Kubectl, ALockOutEndsWhatAStolenVolumeGives) {
+    form();
+    const Words ids = cluster().member_ids(3);
+    const auto trusted_authorities = [&] {
+        return text_of(cluster().volume(0) / "pki/etcd/ca.crt");
+    };
+    const std::string stolen = trusted_authorities();
+    ASSERT_NE(stolen, "");
+    must_quorate({"lock-out", "q"});
+    EXPECT_EQ(trusted_authorities().find(stolen), std::string::npos);
+    const std::size_t before = writer().acknowledged();
+    cluster().await_steady(3);
+    EXPECT_EQ(cluster().member_ids(3), ids) << "no member was replaced";
+    EXPECT_EQ(writer().acknowledged(), before) << "the writer's certificate is of the stolen CA";
+    write_with_a_new_certificate(3);
+    expect_writes_go_on();
+}
+
 TEST_F(Kubectl, AClusterGoesBackToASnapshotAlsoWithoutItsClaims) {
     form();
     writer().stop();

@@ -62,7 +62,7 @@ core_mutated = static_library('core_mutated', core_copies,
 lifecycles_mutated = static_library('lifecycles_mutated', lifecycle_copies, include_directories: root,
   dependencies: [lifecycle, boost], build_by_default: false)
 consensus_mutated = static_library('consensus_mutated', consensus_copies, '../../core/consensus/roster.cpp',
-  '../../core/consensus/set_claim.cpp',
+  '../../core/consensus/set_claim.cpp', '../../core/consensus/lock_out.cpp',
   include_directories: root, override_options: in_eights, cpp_args: consensus_args, build_by_default: false,
   dependencies: pure)
 sim_mutated = static_library('sim_mutated', sim_copies, 'mutated.cpp', include_directories: root,

@@ -29,7 +29,7 @@ test('core', executable('core_test',
 
 test('core_consensus', executable('core_consensus_test', 'core/consensus/participant_test.cpp',
   'core/consensus/servers_test.cpp', 'core/consensus/set_claim_test.cpp', 'core/consensus/give_up_test.cpp',
-  'core/consensus/scaling_test.cpp',
+  'core/consensus/scaling_test.cpp', 'core/consensus/lock_out_test.cpp',
   include_directories: root, link_with: [core_consensus, core_wire], dependencies: gtest_main), suite: ['unit', 'short'])
 
 test('core_operations', executable('core_operations_test', 'core/lifecycles/operations_test.cpp',

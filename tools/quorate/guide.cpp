@@ -29,7 +29,7 @@ Guide guide_to_quorate() {
         .groups = {
             {"Start and stop",           {"up", "down", "server", "token"}},
             {"Bring your data",          {"adopt", "migrate"}},
-            {"Connect programs",         {"client", "auth", "certificates"}},
+            {"Connect programs",         {"client", "auth", "certificates", "lock-out"}},
             {"See what is going on",     {"status", "wait", "explain", "report", "log", "check", "usage"}},
             {"Change a running cluster", {"scale", "set", "upgrade", "abort"}},
             {"Back up and get back",     {"backup", "restore", "recover", "set-aside"}},
@@ -98,7 +98,7 @@ Guide guide_to_plugin() {
         .groups = {
             {"See what is going on",     {"status", "wait", "members", "explain", "report", "log", "check", "usage"}},
             {"Bring your data",          {"adopt", "migrate"}},
-            {"Connect programs",         {"client", "auth", "certificates"}},
+            {"Connect programs",         {"client", "auth", "certificates", "lock-out"}},
             {"Change a running cluster", {"pause", "resume", "resize", "policy", "upgrade", "abort"}},
             {"Back up and get back",     {"backup", "restore", "recover", "set-aside"}},
             {"Study an incident",        {"journal", "replay"}},

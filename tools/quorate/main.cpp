@@ -48,6 +48,7 @@ void add_verbs(const quorate::cli::Verb& program) {
     add_upgrade(program);
     add_set(program);
     add_certificates(program, directory_locator);
+    add_lock_out_of_servers(program, directory_locator);
     add_client(program, directory_locator);
     add_auth(program, directory_locator);
     add_run(program);

@@ -110,6 +110,9 @@ void ReplicaHealth::follow(const State& state) {
     const auto& record = state.facts.record;
     if (record && record->operation && has_ended(*record->operation))
         clean_up_after(record->operation->id);
+    else if (const Rollout* rollout = running_rollout(state.facts);
+             rollout != nullptr && rollout->previous != OperationId{})
+        clean_up_after(rollout->previous);
     post_verdict(state);
 }
 

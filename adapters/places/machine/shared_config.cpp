@@ -23,6 +23,7 @@ constexpr std::pair<const char*, std::string pki::Ca::*> ca_parts[] = {
     {"ca:former", &pki::Ca::former},
     {"ca:former-key", &pki::Ca::former_key}};
 constexpr const char* ca_revision = "ca:revision";
+constexpr const char* ca_lock_out = "ca:lock-out";
 
 std::map<fs::path, std::string SharedConfig::*> plain_parts() {
     return {{relative.name(), &SharedConfig::name},
@@ -64,8 +65,9 @@ pki::Ca ca_in(SharedTexts texts) {
     pki::Ca ca;
     for (const auto& [name, part] : ca_parts)
         ca.*part = texts[name];
-    const std::string& revision = texts[ca_revision];
-    std::from_chars(revision.data(), revision.data() + revision.size(), ca.revision);
+    for (const auto& [name, number] :
+         {std::pair(ca_revision, &ca.revision), std::pair(ca_lock_out, &ca.lock_out)})
+        std::from_chars(texts[name].data(), texts[name].data() + texts[name].size(), *number);
     return ca;
 }
 
@@ -98,6 +100,7 @@ SharedTexts texts_of(const SharedConfig& config) {
         texts[name] = config.ca.*part;
     for (const auto& [path, part] : plain_parts())
         texts[path] = config.*part;
+    if (config.ca.lock_out != 0) texts[ca_lock_out] = std::to_string(config.ca.lock_out);
     if (config.backup) texts[backup_settings_file(relative)] = settings_text(*config.backup);
     for (const auto& [name, value] : config.credentials)
         texts[backup_credentials_directory(relative) / name] = value;

@@ -27,7 +27,7 @@ struct SharedConfig {
     Setup setup;
     pki::Ca ca;
     std::string name;         // of the cluster
-    std::string token;        // the long-lived one
+    std::string token;        // the long-lived one; empty: a lock-out has yet to replace it
     std::string tls_names;    // that every server's certificate has, a line each
     std::string signing_key;  // of the backup, as PEM
     std::optional<agent::BackupSettings> backup;

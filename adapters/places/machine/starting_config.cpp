@@ -13,6 +13,7 @@
 #include "adapters/places/machine/beginning.hpp"
 #include "adapters/places/machine/generations.hpp"
 #include "adapters/process/etcd_binary.hpp"
+#include "adapters/servers/token.hpp"
 #include "core/rules/operations.hpp"
 
 namespace quorate::machine {
@@ -182,7 +183,11 @@ Result<agent::AgentConfig> starting_config(const Layout& layout, Ordinal self,
 Result<void> advance_ca(const ChangeConfig& change_config, pki::RolloutPoint point,
                         OperationId rollout) {
     return change_config([&](SharedConfig& config, const auto&) -> Result<void> {
-        config.ca = QUORATE_TRY(pki::ca_at(point, rollout, config.ca));
+        const pki::Ca before =
+            std::exchange(config.ca, QUORATE_TRY(pki::ca_at(point, rollout, config.ca)));
+        if (config.ca.lock_out == before.lock_out || config.ca.lock_out == 0) return {};
+        config.token = servers::new_token(config.name).text;
+        config.signing_key = QUORATE_TRY(pki::new_signing_key()).pem;
         return {};
     });
 }

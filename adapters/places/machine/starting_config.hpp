@@ -14,7 +14,8 @@ agent::Paths paths_of(const Layout& layout, Ordinal self);
 Result<agent::AgentConfig> starting_config(const Layout& layout, Ordinal self,
                                            const ChangeConfig& change_config);
 
-// Takes the step of pki::ca_at() for all servers.
+// Takes the step of pki::ca_at() for all servers. The first step of a lock-out also replaces the
+// token and the key that signs backups.
 Result<void> advance_ca(const ChangeConfig& change_config, pki::RolloutPoint point,
                         OperationId rollout);
 // For all servers. After a failure, the generation only takes room.

@@ -117,6 +117,8 @@ Result<void> found_by_adoption(const machine::Layout& layout, const ServerOption
                                consensus::SetClaim first) {
     first.name = options.name;
     first.id.value = random_number();
+    const pki::ServerIdentity identity = QUORATE_TRY(pki::new_server_identity());
+    first.credentials = {pki::server_key_in(identity.certificates)};
     consensus::Acceptor acceptor = adopting_acceptor({random_number()}, std::move(record), first);
     consensus::SharedState& state = acceptor.accepted->state;
     const machine::Setup setup = QUORATE_TRY(adopted_setup(options));
@@ -124,7 +126,8 @@ Result<void> found_by_adoption(const machine::Layout& layout, const ServerOption
     config.adopted = members;
     state.files = QUORATE_TRY(shared_files_of(texts_of(config)));
     return fill_directory(layout, [&](const machine::Layout& filled) {
-        return write_server(filled, {*server_with_id(state, first.id), options}, acceptor);
+        return write_server(filled, {*server_with_id(state, first.id), options}, identity,
+                            acceptor);
     });
 }
 
@@ -133,18 +136,21 @@ Result<void> ask_for_handover(const machine::Layout& layout, const ServerOptions
     const auto local = read_local_server(layout);
     change.name = options.name;
     change.id = local ? local->self.id : consensus::ServerId{random_number()};
+    const pki::ServerIdentity identity =
+        QUORATE_TRY(local ? read_identity(layout) : pki::new_server_identity());
+    change.credentials = {pki::server_key_in(identity.certificates)};
     if (local && ask_view(layout)) return ask_own_server(layout, change);
 
     ServerOptions asking = options;
     if (local) asking.doors = known_doors({local->self, options, local->addresses});
     const consensus::JoinReply reply = QUORATE_TRY(ask_any_door(
-        asking, token,
+        asking, token, identity,
         {options.name, change.id, advertised_address(options), change.member.version, {}, change}));
-    const auto self = server_with_id(reply.chosen->state, change.id);
+    const auto self = reply.chosen ? server_with_id(reply.chosen->state, change.id) : std::nullopt;
     if (change.claim != VolumeClaim::adopting || !self || (local && local->self == *self))
         return {};
     return fill_directory(layout, [&](const machine::Layout& filled) {
-        return write_joined_server(filled, *self, options, reply);
+        return write_joined_server(filled, *self, identity.key, options, reply);
     });
 }
 

@@ -21,6 +21,8 @@ constexpr std::size_t door_threads = 4;
 // Questions that may take long have their own, so that they do not delay a status.
 constexpr std::size_t question_threads = 2;  // for the volume
 constexpr std::size_t request_threads = 4;   // for the agent
+// A server that was removed sends only its greeting and a few polls.
+constexpr std::size_t unlisted_batch_size_max = 1 << 10;
 constexpr Span door_patience = minutes(1);
 // So a server is accepted for no longer than this after its certificate has expired.
 constexpr Span door_connection_age_max = minutes(10);
@@ -31,6 +33,17 @@ http::Page packet_page(const consensus::Packet& packet) { return page_of(wire::e
 
 std::string small_file(const std::filesystem::path& file) {
     return read_file(file).value_or(std::nullopt).value_or("");
+}
+
+// The long-lived token, with the revision of the shared files that have it.
+std::pair<std::string, std::uint64_t> current_token(const consensus::ServerView& view,
+                                                    const machine::Layout& layout) {
+    // Such a server admits no machine, but its own copy lets it say so.
+    if (!view.state) return {small_file(layout.token()), UINT64_MAX};
+    const consensus::SharedFiles& files = view.state->files;
+    const auto found = std::ranges::find(files, machine::Layout("").token().string(),
+                                         &consensus::SharedFile::name);
+    return {found == files.end() ? "" : found->text, view.state->files_revision};
 }
 
 std::uint64_t number_in(const std::string& text) {
@@ -147,7 +160,8 @@ Result<std::optional<consensus::SetClaim>> fit_to_adopted_members(
     if (!request.handover)
         return refused("this cluster is an adopted one; join it with quorate adopt add", "");
     const auto member = std::ranges::find(members, request.name, &ReplicaAddress::name);
-    if (member == members.end() || request.handover->name != request.name)
+    if (member == members.end() || request.handover->name != request.name ||
+        request.handover->id != request.id)
         return refused(
             "this member was added without Quorate; stop and remove it, move its data away, and "
             "run quorate adopt add",
@@ -182,6 +196,7 @@ Result<std::shared_ptr<ssl_ctx_st>> Door::tls() {
 }
 
 Result<void> Door::open() {
+    identity_ = QUORATE_TRY(read_identity(layout_));
     QUORATE_TRY(tls());
     http::Serving serving{.method = "POST", .body_max = packet_size_max, .patience = door_patience};
     serving.answer_later = std::bind_front(&Door::answer_here, this);
@@ -192,6 +207,14 @@ Result<void> Door::open() {
     serving.kept = door_connection_age_max;
     serving.tls = [this] { return tls().value_or(nullptr); };
     serving.answer_later = std::bind_front(&Door::answer, this);
+    serving.is_known = [this](const http::Call& call) {
+        const auto caller = caller_of(call);
+        return caller && caller->standing != consensus::Standing::unlisted;
+    };
+    serving.is_expected = [this](const std::string& address) {
+        return std::ranges::any_of(replication_.contacts().addresses(),
+                                   [&](const auto& known) { return known.second == address; });
+    };
     const std::string address = options_.bind.empty() ? any_address() : options_.bind;
     port_ = QUORATE_TRY(
         http::Server::start(loop_, with_port(address, Ports(options_.port_base).door), serving));
@@ -218,21 +241,38 @@ void Door::answer_here(const http::Call& call, const http::Respond& respond) {
         [respond](const consensus::ChangeReply& reply) { respond(packet_page({reply})); });
 }
 
+// The handshake has checked that the CA has signed a certificate with an agent's name.
+std::optional<OtherServer> Door::caller_of(const http::Call& call) const {
+    const auto replica = peer::agent_named(peer::names_shown(call.tls));
+    if (!replica) return std::nullopt;
+    const consensus::KeyList list = pem_.server_keys().list();
+    return OtherServer{*replica, standing_of(*replica, peer::keys_shown(call.tls, list), list)};
+}
+
+void Door::answer_batch(const OtherServer& caller, const http::Call& call,
+                        const http::Respond& respond) {
+    const bool is_unlisted = caller.standing == consensus::Standing::unlisted;
+    const auto batch = is_unlisted && call.body.size() > unlisted_batch_size_max
+                           ? std::nullopt
+                           : wire::decode_body<consensus::MessageBatch>(call.body);
+    const std::string address(call.address);
+    if (batch && batch->from.server.replica == caller.replica)
+        return respond(packet_page({replication_.receive(*batch, caller.standing, address)}));
+    if (is_unlisted) replication_.note_unlisted_caller(address, std::nullopt);
+    respond({400, "this is no batch of that server"});
+}
+
 void Door::answer(const http::Call& call, const http::Respond& respond) {
     if (call.path == join_path) return answer_stranger(call, respond);
-    const auto caller = peer::agent_named(peer::names_shown(call.tls));
+    const auto caller = caller_of(call);
     if (!caller) return respond({403, "only a server of this cluster may ask this"});
-    if (call.path == batch_path) {
-        const auto batch = wire::decode_body<consensus::MessageBatch>(call.body);
-        if (!batch || batch->from.server.replica != *caller)
-            return respond({400, "this is no batch of that server"});
-        return respond(packet_page({replication_.receive(*batch, std::string(call.address))}));
-    }
-    const auto work = questions::work_of_agent(std::string(call.body));
-    if (call.path == question_path && !work) return answer_question(*caller, call, respond);
-    // A removed server still has its certificate.
-    if (const auto* state = replication_.state(); state && !state->servers.contains(*caller))
+    if (call.path == batch_path) return answer_batch(*caller, call, respond);
+    if (caller->standing == consensus::Standing::unlisted)
+        replication_.note_unlisted_caller(std::string(call.address), std::nullopt);
+    if (caller->standing != consensus::Standing::listed)
         return respond({403, "the calling server is not listed in this cluster"});
+    const auto work = questions::work_of_agent(std::string(call.body));
+    if (call.path == question_path && !work) return answer_question(call, respond);
     Tasks& tasks = work > questions::Status::work ? request_tasks_ : tasks_;
     tasks.run([this, respond, path = std::string(call.path), body = std::string(call.body)] {
         const auto answer = path == question_path
@@ -242,13 +282,7 @@ void Door::answer(const http::Call& call, const http::Respond& respond) {
     });
 }
 
-// A question for the volume can read all keys and delete set-aside data. So the caller must be
-// listed also while no majority has confirmed the list.
-void Door::answer_question(Ordinal caller, const http::Call& call, const http::Respond& respond) {
-    const auto state = replication_.view().state;
-    if (!state) return respond({503, "that server is starting"});
-    if (!state->servers.contains(caller))
-        return respond({403, "the calling server is not listed in this cluster"});
+void Door::answer_question(const http::Call& call, const http::Respond& respond) {
     // The asker waits only briefly for this one, so it must not wait for a thread.
     if (call.body.empty()) return respond(page_of(std::string()));
     question_tasks_.run([this, respond, body = std::string(call.body)] {
@@ -276,7 +310,9 @@ void Door::answer_stranger(const http::Call& call, const http::Respond& respond)
     if (!request) return respond({400, "this is no request to join"});
     consensus::HelloReply hello;
     hello.cluster = small_file(layout_.name());
-    const auto token = token_of(*request, small_file(layout_.token()), hello.cluster);
+    const consensus::ServerView view = replication_.view();
+    const auto [long_lived, token_revision] = current_token(view, layout_);
+    const auto token = token_of(*request, long_lived, hello.cluster);
     if (!token) return respond(packet_page({consensus::Proven{{}, wire::encode({hello}), ""}}));
 
     const auto send = [respond, token, proof = request->proof](const consensus::Packet& packet) {
@@ -285,18 +321,40 @@ void Door::answer_stranger(const http::Call& call, const http::Respond& respond)
     const auto joining = wire::decode_body<consensus::JoinRequest>(request->packet);
     if (!joining)
         return send({consensus::HelloReply{
-            replication_.boot(), hello.cluster, small_file(layout_.pki() / "ca.crt"), clock::wall(),
-            hooks_.member_serves(), other_acceptors(replication_.view()),
-            members_of_servers(layout_, replication_.view())}});
+            replication_.boot(), hello.cluster, pki::server_key_in(identity_.certificates),
+            clock::wall(), hooks_.member_serves(), other_acceptors(view),
+            members_of_servers(layout_, view)}});
     if (token->ends != Instant{} && token->ends <= clock::wall())
         return send({consensus::JoinReply{"the token expired at " + utc_text(token->ends) +
                                           ", and it is " + utc_text(clock::wall()) +
                                           "; run quorate token create on any server"}});
-    check_applicant(*joining, std::string(call.address),
-                    [send](const consensus::JoinReply& reply) { send({reply}); });
+    const std::string certificate = peer::certificate_shown(call.tls);
+    if (certificate.empty()) return send({consensus::JoinReply{"this machine has shown no key"}});
+    check_applicant(*joining, {pki::server_key_in(certificate), token_revision},
+                    std::string(call.address),
+                    [this, send, certificate, id = joining->id](const consensus::JoinReply& reply) {
+                        send({for_applicant(reply, id, certificate)});
+                    });
 }
 
-void Door::check_applicant(const consensus::JoinRequest& request, const std::string& seen_at,
+// The shared state has all secrets. A token alone does not get it: the caller must be in the list,
+// where a person sees it.
+consensus::JoinReply Door::for_applicant(consensus::JoinReply reply, consensus::ServerId id,
+                                         const std::string& certificate) const {
+    if (!reply.chosen) return reply;
+    const auto listed = server_with_id(reply.chosen->state, id);
+    const consensus::KeyChain keys{{pki::server_key_in(certificate)}};
+    if (!listed || standing_of(listed->replica, keys, pem_.server_keys().list()) !=
+                       consensus::Standing::listed)
+        return {};
+    const auto certificates = certify_admission(certificate, listed->admission, identity_);
+    if (!certificates) return {text_of(certificates.error())};
+    reply.certificates = *certificates;
+    return reply;
+}
+
+void Door::check_applicant(const consensus::JoinRequest& request,
+                           const consensus::Credentials& credentials, const std::string& seen_at,
                            const Reply& reply) {
     const auto address = as_address(request.address.empty() ? seen_at : request.address);
     if (!address || !consensus::is_server_name(request.name))
@@ -306,13 +364,14 @@ void Door::check_applicant(const consensus::JoinRequest& request, const std::str
     if (auto agree = check_settings_agree(request.settings, *kept); !agree)
         return reply({agree.error().what});
 
-    const consensus::Applicant applicant{request.name, request.id, *address, request.etcd,
-                                         request.is_unattended};
+    const consensus::Applicant applicant{request.name,          request.id, *address, request.etcd,
+                                         request.is_unattended, credentials};
     const Span limit = kept->choices.policy.unresponsive_after;
     const auto fitted = fit_to_adopted_members(layout_, replication_.view(), request);
     if (!fitted)
         return reply({fitted.error().what, fitted.error().kind == FailureKind::unavailable});
-    const std::optional<consensus::SetClaim>& handover = *fitted;
+    std::optional<consensus::SetClaim> handover = *fitted;
+    if (handover) handover->credentials = credentials;
     // A member that is given back needs none of its ports.
     const bool stays = !handover || handover->claim == VolumeClaim::adopting;
     tasks_.run([this, reply, limit, applicant, handover, stays, member = request.member,

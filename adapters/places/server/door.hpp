@@ -33,10 +33,16 @@ class Door {
     Result<std::shared_ptr<ssl_ctx_st>> tls();
     void answer_here(const http::Call& call, const http::Respond& respond);
     void answer(const http::Call& call, const http::Respond& respond);
-    void answer_question(Ordinal caller, const http::Call& call, const http::Respond& respond);
+    std::optional<OtherServer> caller_of(const http::Call& call) const;
+    void answer_batch(const OtherServer& caller, const http::Call& call,
+                      const http::Respond& respond);
+    void answer_question(const http::Call& call, const http::Respond& respond);
     void close_lines_later();
     void answer_stranger(const http::Call& call, const http::Respond& respond);
-    void check_applicant(const consensus::JoinRequest& request, const std::string& seen_at,
+    consensus::JoinReply for_applicant(consensus::JoinReply reply, consensus::ServerId id,
+                                       const std::string& certificate) const;
+    void check_applicant(const consensus::JoinRequest& request,
+                         const consensus::Credentials& credentials, const std::string& seen_at,
                          const Reply& reply);
     void set_claim(const consensus::SetClaim& change, const std::string& address,
                    const Reply& reply);
@@ -49,7 +55,8 @@ class Door {
     Replication& replication_;
     const Hooks hooks_;
     peer::CurrentPem pem_;
-    const peer::Judge judge_{is_server_of_cluster};
+    const peer::Judge judge_{may_call_door};
+    pki::ServerIdentity identity_;
     std::shared_ptr<ssl_ctx_st> context_;
     questions::OpenLines lines_;
     Timer silence_timer_;

@@ -102,8 +102,8 @@ class JoinListener {
     const Token token_;
     const std::uint64_t boot_ = random_number();
     bool is_called_ = false;
-    const peer::Judge judge_{[](const peer::Shown&) { return false; },
-                             [this](const std::string&) { is_called_ = true; }};
+    const peer::Judge judge_{[](const peer::Shown&) { return false; }, [](const std::string&) {},
+                             [this] { is_called_ = true; }};
     Loop loop_;
     std::vector<std::shared_ptr<FileDescriptor>> held_;
     std::unique_ptr<http::Server> door_;
@@ -116,11 +116,12 @@ struct Answered {
 };
 
 template <class Reply>
-Result<Answered<Reply>> ask_door(const DoorUrl& door, const std::string& cas, const Token& token,
-                                 const consensus::Packet& packet, Span deadline) {
+Result<Answered<Reply>> ask_door(const DoorUrl& door, const std::optional<JoinKeys>& keys,
+                                 const Token& token, const consensus::Packet& packet,
+                                 Span deadline) {
     const consensus::Proven request = prove(token, packet);
     const auto answer = wire::decode_body<consensus::Proven>(
-        QUORATE_TRY(post_as_stranger(door, cas, wire::encode({request}), deadline)));
+        QUORATE_TRY(post_as_stranger(door, keys, wire::encode({request}), deadline)));
     auto reply = answer ? wire::decode_body<Reply>(answer->packet) : std::nullopt;
     if (!reply)
         return unavailable("it does not answer as a server of this release does",
@@ -144,8 +145,8 @@ HelloExchange send_hello(const std::string& named, const Token& token, const std
     const bool is_here = is_loopback(*address) && !bind.empty() && !is_loopback(bind);
     const DoorUrl at{is_here ? bind : *address, door.port};
     return {named, at,
-            ask_door<consensus::HelloReply>(at, "", token, {consensus::Hello{random_number()}},
-                                            hello_deadline)};
+            ask_door<consensus::HelloReply>(at, std::nullopt, token,
+                                            {consensus::Hello{random_number()}}, hello_deadline)};
 }
 
 // Anybody may claim to have a cluster, since that only prevents a founding.
@@ -223,20 +224,21 @@ Result<Value> passing_if(bool is_unattended, Result<Value> result) {
     return result;
 }
 
-// The reply has a chosen proposal.
+// The reply is no refusal.
 Result<consensus::JoinReply> ask_to_join(const HelloExchange& exchange, const Token& token,
                                          const ServerOptions& options,
+                                         const pki::ServerIdentity& own,
                                          const consensus::JoinRequest& request) {
     QUORATE_TRY(passing_if(request.is_unattended, check_hello(exchange, token, options)));
-    const auto answered = ask_door<consensus::JoinReply>(exchange.door, exchange.answer->reply.cas,
-                                                         token, {request}, join_deadline);
+    const auto answered = ask_door<consensus::JoinReply>(
+        exchange.door, JoinKeys{own, exchange.answer->reply.key}, token, {request}, join_deadline);
     if (!answered && answered.error().kind == FailureKind::refused)
         return tl::unexpected(answered.error());
     // The request may be repeated: the same id gets the same replica.
     if (!answered) return unavailable(answered.error().what, exchange.named);
     const consensus::JoinReply& reply = answered->reply;
     if (reply.is_passing) return unavailable(reply.refusal, exchange.named);
-    if (!reply.chosen) return refused(reply.refusal, exchange.named);
+    if (!reply.refusal.empty()) return refused(reply.refusal, exchange.named);
     return reply;
 }
 
@@ -304,6 +306,7 @@ class FirstStart {
         const bool is_unattended = rejoins_by_itself(start_, facts_);
         etcd_ = QUORATE_TRY(passing_if(is_unattended, process::find_etcd(options_.etcd)));
         options_.etcd = etcd_.path;
+        identity_ = QUORATE_TRY(pki::new_server_identity());
         const machine::Setup setup = QUORATE_TRY(checked_setup(start_.settings));
         QUORATE_TRY(passing_if(is_unattended, listener_.open(options_)));
 
@@ -406,12 +409,14 @@ class FirstStart {
                                              {},
                                              start_.member,
                                              rejoins_by_itself(start_, facts_)};
-        const consensus::JoinReply reply = QUORATE_TRY(listener_.serve_until(std::async(
-            std::launch::async, [&] { return ask_to_join(exchange, token_, options_, request); })));
-        const auto self = server_with_id(reply.chosen->state, id_);
+        const consensus::JoinReply reply =
+            QUORATE_TRY(listener_.serve_until(std::async(std::launch::async, [&] {
+                return ask_to_join(exchange, token_, options_, identity_, request);
+            })));
+        const auto self = reply.chosen ? server_with_id(reply.chosen->state, id_) : std::nullopt;
         if (!self) return refused("has not listed this server", exchange.named);
         const auto fill = [&](const machine::Layout& filled) -> Result<void> {
-            QUORATE_TRY(write_joined_server(filled, *self, options_, reply));
+            QUORATE_TRY(write_joined_server(filled, *self, identity_.key, options_, reply));
             if (start_.member) QUORATE_TRY(agent::write_unpublished_member(filled, *start_.member));
             for (const pki::NamedClient& client : clients_)
                 QUORATE_TRY(pki::note_client(filled.pki(), client));
@@ -441,10 +446,11 @@ class FirstStart {
         consensus::Acceptor acceptor = consensus::founding_acceptor(
             {Ordinal{0}, {random_number()}}, Desired{1, PodManagement::ordered});
         consensus::SharedState& state = acceptor.accepted->state;
-        admit({options_.name, id_, {}}, state);
+        admit({options_.name, id_, {}, {pki::server_key_in(identity_.certificates)}}, state);
         state.files = QUORATE_TRY(shared_files_of(texts_of(config)));
         const auto fill = [&](const machine::Layout& filled) -> Result<void> {
-            QUORATE_TRY(write_server(filled, {*server_with_id(state, id_), options_}, acceptor));
+            QUORATE_TRY(
+                write_server(filled, {*server_with_id(state, id_), options_}, identity_, acceptor));
             return start_.stage_data ? start_.stage_data(filled) : Result<void>();
         };
         QUORATE_TRY(fill_directory(layout_, fill));
@@ -458,6 +464,7 @@ class FirstStart {
     const Token token_;
     const std::vector<pki::NamedClient> clients_;  // of the server that this machine was
     const consensus::ServerId id_{random_number()};
+    pki::ServerIdentity identity_;
     process::EtcdBinary etcd_;
     JoinListener listener_;
 };
@@ -500,7 +507,9 @@ Result<void> check_writable(std::filesystem::path path) {
 }  // namespace
 
 Result<void> write_server(const machine::Layout& layout, LocalServer server,
+                          const pki::ServerIdentity& identity,
                           const consensus::Acceptor& acceptor) {
+    QUORATE_TRY(write_identity(layout, identity));
     QUORATE_TRY(copy_shared_state(acceptor.accepted->state, nullptr, layout, server.options.etcd));
     server.addresses[server.self.replica] = own_address(server);
     QUORATE_TRY(ensure_certificates(layout, server));
@@ -509,10 +518,12 @@ Result<void> write_server(const machine::Layout& layout, LocalServer server,
 }
 
 Result<void> write_joined_server(const machine::Layout& layout, const consensus::ServerName& self,
-                                 const ServerOptions& options, const consensus::JoinReply& reply) {
+                                 const std::string& key, const ServerOptions& options,
+                                 const consensus::JoinReply& reply) {
     consensus::Acceptor acceptor{{self.replica, {random_number()}}, {}, {}};
     keep_chosen(acceptor, *reply.chosen);
-    return write_server(layout, {self, options, reply.addresses}, acceptor);
+    return write_server(layout, {self, options, reply.addresses}, {key, reply.certificates},
+                        acceptor);
 }
 
 Result<machine::SharedConfig> first_config(const ServerOptions& options, const Token& token,
@@ -531,6 +542,7 @@ Result<machine::SharedConfig> first_config(const ServerOptions& options, const T
 }
 
 Result<consensus::JoinReply> ask_any_door(const ServerOptions& options, const Token& token,
+                                          const pki::ServerIdentity& own,
                                           const consensus::JoinRequest& request) {
     std::vector<HelloExchange> exchanges;
     for (const std::string& named : options.doors) {
@@ -539,7 +551,7 @@ Result<consensus::JoinReply> ask_any_door(const ServerOptions& options, const To
     }
     if (exchanges.empty() || !best_of(exchanges).answer)
         return unavailable("none answers; start their units", "the other servers");
-    return ask_to_join(best_of(exchanges), token, options, request);
+    return ask_to_join(best_of(exchanges), token, options, own, request);
 }
 
 Result<StartOutcome> become_server(const machine::Layout& layout, const ServerStart& start,

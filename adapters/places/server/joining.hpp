@@ -41,8 +41,9 @@ Result<StartOutcome> become_server(const machine::Layout& layout, const ServerSt
 
 // The parts of that which an adoption needs as well.
 
-// Asks the first of `options.doors` that knows the token. The reply has a chosen proposal. Blocks.
+// Asks the first of `options.doors` that knows the token. The reply is no refusal. Blocks.
 Result<consensus::JoinReply> ask_any_door(const ServerOptions& options, const Token& token,
+                                          const pki::ServerIdentity& own,
                                           const consensus::JoinRequest& request);
 // Of a new cluster. With an empty token it gets a random one. It takes the CA and the names of
 // `former`.
@@ -51,8 +52,10 @@ Result<machine::SharedConfig> first_config(const ServerOptions& options, const T
                                            const std::optional<pki::ClusterIdentity>& former = {});
 // The files of a server, and its copies of what the acceptor has accepted.
 Result<void> write_server(const machine::Layout& layout, LocalServer server,
-                          const consensus::Acceptor& acceptor);
+                          const pki::ServerIdentity& identity, const consensus::Acceptor& acceptor);
+// `key`: PEM of the private key that `reply` lists.
 Result<void> write_joined_server(const machine::Layout& layout, const consensus::ServerName& self,
-                                 const ServerOptions& options, const consensus::JoinReply& reply);
+                                 const std::string& key, const ServerOptions& options,
+                                 const consensus::JoinReply& reply);
 
 }  // namespace quorate::servers

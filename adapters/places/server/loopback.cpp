@@ -25,7 +25,8 @@ Result<void> link_list_of_clients(const machine::Layout& any, const machine::Lay
 }
 
 Result<void> write_loopback_server(const machine::Layout& filled, const machine::Setup& setup,
-                                   consensus::ServerId id, const consensus::Acceptor& acceptor) {
+                                   consensus::ServerId id, const pki::ServerIdentity& identity,
+                                   const consensus::Acceptor& acceptor) {
     const consensus::SharedState& state = acceptor.accepted->state;
     const auto self = server_with_id(state, id);
     if (!self) return unavailable("was removed again at once", "the new server");
@@ -37,18 +38,19 @@ Result<void> write_loopback_server(const machine::Layout& filled, const machine:
     server.options.is_on_loopback = true;
     for (const auto& [replica, listed] : state.servers)
         server.addresses[replica] = loopback_address(replica);
-    return write_server(filled, server, acceptor);
+    return write_server(filled, server, identity, acceptor);
 }
 
 // Its acceptor is new, and so counts for no majority yet.
 Result<void> add_loopback_server(const machine::Layout& any, const machine::Setup& setup,
                                  const consensus::ServerName& server,
+                                 const pki::ServerIdentity& identity,
                                  const consensus::Proposal& listing_it) {
     const machine::Layout layout = any.of_replica(server.replica);
     consensus::Acceptor acceptor{{server.replica, {random_number()}}, {}, {}};
     keep_chosen(acceptor, listing_it);
     return fill_directory(layout, [&](const machine::Layout& filled) -> Result<void> {
-        QUORATE_TRY(write_loopback_server(filled, setup, server.id, acceptor));
+        QUORATE_TRY(write_loopback_server(filled, setup, server.id, identity, acceptor));
         return server.replica == Ordinal{0} ? link_list_of_clients(any, filled) : Result<void>();
     });
 }
@@ -72,19 +74,24 @@ Result<void> found_on_loopback(const machine::Layout& any, const machine::Shared
     consensus::Acceptor acceptor = consensus::founding_acceptor(
         {Ordinal{0}, {random_number()}}, Desired{replicas, PodManagement::parallel});
     consensus::SharedState& state = acceptor.accepted->state;
-    for (std::uint32_t i = 0; i < replicas; ++i)
-        admit({std::to_string(i), consensus::ServerId{random_number()}, {}}, state);
+    std::vector<pki::ServerIdentity> identities;
+    for (std::uint32_t i = 0; i < replicas; ++i) {
+        identities.push_back(QUORATE_TRY(pki::new_server_identity()));
+        const consensus::Credentials credentials{pki::server_key_in(identities[i].certificates)};
+        admit({std::to_string(i), consensus::ServerId{random_number()}, {}, credentials}, state);
+    }
     state.files = QUORATE_TRY(shared_files_of(texts_of(config)));
     const auto fill = [&](const machine::Layout& filled) -> Result<void> {
         QUORATE_TRY(first_files(filled));
-        QUORATE_TRY(write_loopback_server(filled, setup, state.servers[Ordinal{0}].id, acceptor));
+        QUORATE_TRY(write_loopback_server(filled, setup, state.servers[Ordinal{0}].id,
+                                          identities.at(0), acceptor));
         return link_list_of_clients(any, filled);
     };
     QUORATE_TRY(fill_directory(any.of_replica(Ordinal{0}), fill));
     for (const auto& [replica, listed] : state.servers)
         if (replica != Ordinal{0})
             QUORATE_TRY(add_loopback_server(any, setup, *server_with_id(state, listed.id),
-                                            *acceptor.accepted));
+                                            identities[replica.value], *acceptor.accepted));
     return {};
 }
 
@@ -99,15 +106,21 @@ Result<void> scale_on_loopback(const machine::Layout& layout, std::uint32_t repl
     // Each server is admitted once, and then the desired ones are set.
     for (std::uint32_t step = 0; step <= replicas; ++step) {
         const consensus::ServerId id{random_number()};
-        const auto change = next_scaling_change(state, replicas, servers_on_disk(layout), id);
+        auto change = next_scaling_change(state, replicas, servers_on_disk(layout), id);
         if (!change) break;
+        pki::ServerIdentity identity = QUORATE_TRY(pki::new_server_identity());
+        if (auto* admission = std::get_if<consensus::AdmitServer>(&*change))
+            admission->credentials = {pki::server_key_in(identity.certificates)};
         state = QUORATE_TRY(make_change(ask, *change));
         const auto admitted = server_with_id(state, id);
         if (!admitted) continue;
         const auto accepted = accepted_proposal(layout);
         if (!accepted) return unavailable("cannot be read", layout.acceptor());
         const machine::Setup setup = QUORATE_TRY(kept_setup(layout));
-        QUORATE_TRY(add_loopback_server(layout, setup, *admitted, *accepted));
+        const pki::ServerIdentity admitting = QUORATE_TRY(read_identity(layout));
+        identity.certificates =
+            QUORATE_TRY(certify_admission(identity.certificates, admitted->admission, admitting));
+        QUORATE_TRY(add_loopback_server(layout, setup, *admitted, identity, *accepted));
     }
     return {};
 }

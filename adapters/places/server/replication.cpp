@@ -16,6 +16,7 @@ constexpr Span seek_period = seconds(2);
 constexpr Span sync_retry_period = seconds(2);
 // Longer than the pause between two polls.
 constexpr Span sighting_lasts = seconds(5);
+constexpr Span own_list_period = seconds(2);
 
 bool is_valid(const consensus::Greeting& greeting) {
     return greeting.server.replica.value < limits::replicas_max &&
@@ -52,6 +53,7 @@ Result<void> Replication::load() {
         acceptor = {{self_.replica, consensus::AcceptorId{random_number()}}, {}, {}};
         QUORATE_TRY(write_acceptor(layout_, *acceptor));
     }
+    QUORATE_TRY(write_key_list(layout_, *acceptor));
     participant_.emplace(std::move(*acceptor), random_number(), clock::since_boot());
     carry_out(participant_->wake(clock::since_boot()));
     return {};
@@ -72,6 +74,7 @@ consensus::ServerView Replication::view(const consensus::ViewRequest& request) c
     if (may_be_a_copy()) view.original_at = original_.address();
     if (now < other_side_.at + sighting_lasts) view.split_from = other_side_.address;
     if (given_up_by_.id.value != 0) view.given_up_by = given_up_by_.replica;
+    view.unlisted_caller = unlisted_.suspect(now);
     if (!participant_) return view;
 
     view.is_confirmed = state() != nullptr;
@@ -83,6 +86,8 @@ consensus::ServerView Replication::view(const consensus::ViewRequest& request) c
         view.acceptors.push_back(acceptor.replica);
     view.holds_lease = participant_->holds_lease(request.fence, now + request.margin);
     view.missing = participant_->missing();
+    for (const consensus::AcceptorName& acceptor : participant_->acceptors_in_reach())
+        view.taking_part.push_back(acceptor.replica);
     return view;
 }
 
@@ -178,10 +183,12 @@ void Replication::send(Ordinal to) {
             [this, to, door, answer = client->post(door, batch_path, bytes, batch_deadline)] {
                 Outbox& used = outboxes_.at(to);
                 used.is_under_way = false;
-                if (const auto doubt = used.client->doubt())
+                // A server that was just removed still has its address.
+                const bool is_expected = state() == nullptr || state()->desired.includes(to);
+                if (const auto doubt = used.client->doubt(); doubt && is_expected)
                     hooks_.warn("the server at " + door.host + " " + describe_certificate(*doubt) +
                                 "; see quorate status");
-                take_receipt(answer, door.host);
+                take_receipt(answer, OtherServer(used.client->answered()), door.host);
                 send(to);
             });
     });
@@ -197,17 +204,18 @@ void Replication::seek() {
     if (may_be_a_copy()) doors.push_back(original_.address());
     tasks_.run([this, again, doors,
                 bytes = wire::encode({consensus::MessageBatch{greeting(), {}}})] {
-        std::map<std::string, Result<std::string>> answers;
+        std::map<std::string, std::pair<Result<std::string>, OtherServer>> answers;
         for (const std::string& named : doors) {
             auto door = parse_door(named, Ports(options_.port_base).door);
             const auto address = door ? resolve(door->host) : tl::unexpected(door.error());
             if (!address) continue;
-            answers[*address] = DoorClient(layout_, self_.replica, std::nullopt)
-                                    .post({*address, door->port}, batch_path, bytes, seconds(1));
+            DoorClient client(layout_, self_.replica, std::nullopt);
+            const auto answer = client.post({*address, door->port}, batch_path, bytes, seconds(1));
+            answers[*address] = {answer, client.answered()};
         }
         return std::function<void()>([this, again, answers] {
             for (const auto& [address, answer] : answers)
-                take_receipt(answer, address);
+                take_receipt(answer.first, answer.second, address);
             again();
         });
     });
@@ -224,26 +232,84 @@ consensus::Reception Replication::meet(const consensus::Greeting& from,
     return reception;
 }
 
+// Its key is not listed here, so it gets no address and no vote until a proposal has changed that.
+consensus::Reception Replication::receive_newer_list(const consensus::MessageBatch& batch,
+                                                     const std::string& seen_at) {
+    const consensus::Reception reception = reception_of_unlisted(batch.from, own_side());
+    if (reception == consensus::Reception::split) return meet(batch.from, seen_at);
+    for (const auto& [message] : batch.messages)
+        if (participant_ && !may_be_a_copy() &&
+            (std::holds_alternative<consensus::Chosen>(message) ||
+             std::holds_alternative<consensus::Accept>(message)))
+            carry_out(
+                participant_->receive(batch.from.server.replica, message, clock::since_boot()));
+    return reception;
+}
+
+// Without a quorum nothing is known to be chosen. The Accept repeats one that was sent before.
+void Replication::send_own_list(Ordinal to) {
+    Outbox& outbox = outboxes_[to];
+    if (!participant_ || clock::since_boot() < outbox.sends_list_at) return;
+    outbox.sends_list_at = clock::since_boot() + own_list_period;
+    if (state() != nullptr)
+        enqueue(to, consensus::Chosen{chosen()});
+    else if (const auto& accepted = participant_->acceptor().accepted)
+        enqueue(to, consensus::Accept{*accepted});
+    send(to);
+}
+
+// A list that no majority has confirmed may be an old one.
+void Replication::note_unlisted_caller(const std::string& address,
+                                       const std::optional<consensus::ServerName>& claimed) {
+    if (state() == nullptr) return;
+    const auto is_leaving = [&](const consensus::ServerName& server) {
+        return was_removed(*state(), server) ||
+               (server_with_id(*state(), server.id) == server && !is_desired(*state(), server.id));
+    };
+    // The list of keys follows a proposal before that is known to be chosen.
+    const bool list_may_change = participant_->acceptor().accepted->rank != chosen().rank;
+    unlisted_.note(address, !claimed || is_leaving(*claimed) || list_may_change,
+                   clock::since_boot());
+    if (unlisted_.suspect(clock::since_boot()) == address)
+        hooks_.warn("refuses the machine at " + address +
+                    ", which has a certificate of this cluster and no listed key");
+}
+
 consensus::Receipt Replication::receive(const consensus::MessageBatch& batch,
-                                        const std::string& seen_at) {
+                                        consensus::Standing standing, const std::string& seen_at) {
+    if (standing == consensus::Standing::unlisted) {
+        note_unlisted_caller(seen_at, batch.from.server);
+        return receipt_for(batch.from, reception_of_unlisted(batch.from, own_side()), {});
+    }
     consensus::Reception reception = consensus::Reception::duplicate;
-    if (is_valid(batch.from) && batch.from.boot != boot_) reception = meet(batch.from, seen_at);
+    if (is_valid(batch.from) && batch.from.boot != boot_)
+        reception = standing == consensus::Standing::listed ? meet(batch.from, seen_at)
+                                                            : receive_newer_list(batch, seen_at);
     if (reception == consensus::Reception::welcome && !may_be_a_copy())
         for (const consensus::Posted& posted : batch.messages)
             if (participant_)
                 carry_out(participant_->receive(batch.from.server.replica, posted.message,
                                                 clock::since_boot()));
     hooks_.changed();
-    consensus::Receipt receipt{greeting(), reception,
-                               contacts_.working_addresses(clock::since_boot())};
-    if (batch.from.give_ups < receipt.from.give_ups && state() != nullptr && state()->record)
+    return receipt_for(batch.from, reception, contacts_.working_addresses(clock::since_boot()));
+}
+
+// A server that was given up stops its etcd by the epoch, also if it was removed since.
+consensus::Receipt Replication::receipt_for(const consensus::Greeting& caller,
+                                            consensus::Reception reception,
+                                            consensus::Addresses working) const {
+    consensus::Receipt receipt{greeting(), reception, std::move(working)};
+    if (caller.give_ups < receipt.from.give_ups && state() != nullptr && state()->record)
         receipt.epoch = state()->record->epoch;
     return receipt;
 }
 
-void Replication::take_receipt(const Result<std::string>& answer, const std::string& address) {
+void Replication::take_receipt(const Result<std::string>& answer, const OtherServer& from,
+                               const std::string& address) {
     const auto receipt = wire::decode_body<consensus::Receipt>(answer.value_or(""));
-    if (!receipt || !is_valid(receipt->from) || receipt->from.boot == boot_) return;
+    if (!receipt || !is_valid(receipt->from) || receipt->from.boot == boot_ ||
+        receipt->from.server.replica != from.replica)
+        return;
     const Instant now = clock::since_boot();
     if (given_up_by_.id.value == 0 && is_given_up_by(receipt->from, receipt->epoch, own_side())) {
         given_up_by_ = receipt->from.server;
@@ -251,7 +317,8 @@ void Replication::take_receipt(const Result<std::string>& answer, const std::str
     }
     switch (receipt->reception) {
         case consensus::Reception::welcome:
-            if (meet(receipt->from, address) == consensus::Reception::welcome)
+            if (from.standing == consensus::Standing::listed &&
+                meet(receipt->from, address) == consensus::Reception::welcome)
                 contacts_.learn_addresses(receipt->working, now);
             break;
         case consensus::Reception::removed:
@@ -265,6 +332,12 @@ void Replication::take_receipt(const Result<std::string>& answer, const std::str
         }
         case consensus::Reception::split:
             other_side_ = {address, now};
+            break;
+        case consensus::Reception::unlisted:
+            if (from.standing != consensus::Standing::listed || from.replica == self_.replica)
+                break;
+            address_is(from.replica, address);
+            send_own_list(from.replica);
             break;
     }
     hooks_.changed();

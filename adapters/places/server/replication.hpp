@@ -42,7 +42,11 @@ class Replication {
     std::uint64_t boot() const { return boot_; }
 
     void submit(consensus::Change change, Span within, Ended ended);
-    consensus::Receipt receive(const consensus::MessageBatch& batch, const std::string& seen_at);
+    consensus::Receipt receive(const consensus::MessageBatch& batch, consensus::Standing standing,
+                               const std::string& seen_at);
+    // `claimed`: the name that it has given, if any.
+    void note_unlisted_caller(const std::string& address,
+                              const std::optional<consensus::ServerName>& claimed);
     void note_voter(MemberId voter);
     void address_is(Ordinal replica, const std::string& address);
 
@@ -51,6 +55,7 @@ class Replication {
         std::shared_ptr<DoorClient> client;
         std::deque<consensus::Message> waiting;
         bool is_under_way = false;
+        Instant sends_list_at;  // not before this
     };
     // Something that another server has said lately.
     struct Sighting {
@@ -66,7 +71,14 @@ class Replication {
     void send(Ordinal to);
     void seek();
     consensus::Reception meet(const consensus::Greeting& from, const std::string& seen_at);
-    void take_receipt(const Result<std::string>& answer, const std::string& address);
+    consensus::Reception receive_newer_list(const consensus::MessageBatch& batch,
+                                            const std::string& seen_at);
+    consensus::Receipt receipt_for(const consensus::Greeting& caller,
+                                   consensus::Reception reception,
+                                   consensus::Addresses working) const;
+    void send_own_list(Ordinal to);
+    void take_receipt(const Result<std::string>& answer, const OtherServer& from,
+                      const std::string& address);
     consensus::Greeting greeting() const;
     consensus::OwnSide own_side() const;
     bool may_be_a_copy() const;
@@ -84,6 +96,7 @@ class Replication {
     consensus::ServerName given_up_by_;
     consensus::OriginalMachine original_;
     Sighting other_side_;
+    consensus::UnlistedCallers unlisted_;
 
     std::map<consensus::RequestId, Ended> requests_;
     consensus::RequestId last_request_;

@@ -86,6 +86,7 @@ class Server {
           pause_watch_(loop_) {}
 
     Result<ServerEnd> run() {
+        QUORATE_TRY(read_identity(layout_));
         adopted_ = agent::read_adopted_members(layout_).value_or(adopted_);
         // The shared state brings a lost CA back, and the agent reports what is wrong after that.
         if (const auto followed = follow_network(); !followed) print(text_of(followed.error()));

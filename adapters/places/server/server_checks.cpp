@@ -113,6 +113,7 @@ CheckOutcome check_names_of_servers() {
 // nullopt: this server has not adopted an etcd.
 Result<std::optional<agent::OwnersEtcd>> read_start_files(const machine::Layout& layout) {
     QUORATE_TRY(read_local_server(layout));
+    QUORATE_TRY(read_identity(layout));
     QUORATE_TRY(kept_setup(layout));
     return agent::read_owners_etcd(layout);
 }

@@ -105,6 +105,17 @@ Result<void> use_adopted_addresses(const machine::Layout& layout, const LocalSer
     return {};
 }
 
+// The key is kept outside of the certificates, which the shared state can bring back.
+Result<void> link_server_key(const machine::Layout& layout) {
+    QUORATE_TRY(read_identity(layout));
+    const std::filesystem::path link = layout.pki() / pki::server_key_file;
+    if (present(link) || !present(layout.pki())) return {};
+    std::error_code error;
+    std::filesystem::create_symlink(layout.server_key().lexically_relative(layout.pki()), link,
+                                    error);
+    return error && !present(link) ? failed("link", error.value(), link) : Result<void>();
+}
+
 // Reissues what the former CA has signed, also on a server that has missed a step of the rotation.
 // Between the two steps only client.crt changes, since clients may still trust the former CA alone.
 Result<void> leave_former_ca(const machine::Layout& layout) {
@@ -140,6 +151,7 @@ std::vector<std::string> certificate_names(const machine::Layout& layout,
 }
 
 Result<void> ensure_certificates(const machine::Layout& layout, const LocalServer& server) {
+    QUORATE_TRY(link_server_key(layout));
     QUORATE_TRY(leave_former_ca(layout));
     return agent::certificates_of(layout.pki(), certificate_names(layout, server),
                                   server.self.replica)
@@ -156,6 +168,7 @@ Result<std::unique_ptr<agent::Place>> ServerPlace::open(const machine::Layout& l
     agent::AgentConfig config = QUORATE_TRY(starting_config(
         layout, self, std::bind_front(change_shared_config, through_server(layout))));
     config.network = network_of(server, config.tls);
+    config.network.server_keys = server_keys_of(layout);
     if (server.given_up_by.id.value != 0) config.given_up_by = server.given_up_by.replica;
     if (server.options.is_adopted) QUORATE_TRY(use_adopted_addresses(layout, server, config));
     config.network.machine_is_away = [layout](Ordinal replica) {

@@ -3,8 +3,10 @@
 #include <fstream>
 
 #include "adapters/base/files.hpp"
+#include "adapters/clock/clock.hpp"
 #include "adapters/machine/desired.hpp"
 #include "adapters/machine/seal.hpp"
+#include "adapters/pki/ca_rotation.hpp"
 #include "adapters/servers/calls.hpp"
 
 namespace quorate::servers {
@@ -30,6 +32,24 @@ Result<void> copy_record(const std::optional<ClusterRecord>& record,
     if (!(std::ofstream(next) << text << std::flush) || ::rename(next.c_str(), file.c_str()) != 0)
         return replace_file(file, text);  // which names the cause, and has the reserve
     return {};
+}
+
+Result<void> write_config(
+    const AskChange& ask, const machine::ConfigChange& change,
+    const std::function<consensus::Change(consensus::WriteFiles)>& as_change) {
+    consensus::SharedState state = QUORATE_TRY(make_change(ask, consensus::Read{}));
+    for (int attempt = 1;; ++attempt) {
+        const auto texts = QUORATE_TRY(changed_texts(texts_in(state.files), change, state.record));
+        const auto files = QUORATE_TRY(shared_files_of(texts));
+        if (files == state.files) return {};
+        const auto reply = QUORATE_TRY(ask(as_change({state.files_revision, files})));
+        const auto after = state_after(reply);
+        if (after) return {};
+        if (after.error().kind != FailureKind::refused || !reply.state ||
+            attempt == change_attempts_max)
+            return tl::unexpected(after.error());
+        state = *reply.state;
+    }
 }
 
 }  // namespace
@@ -71,19 +91,22 @@ Result<consensus::SharedState> make_change(const AskChange& ask, consensus::Chan
 }
 
 Result<void> change_shared_config(const AskChange& ask, const machine::ConfigChange& change) {
-    consensus::SharedState state = QUORATE_TRY(make_change(ask, consensus::Read{}));
-    for (int attempt = 1;; ++attempt) {
-        const auto texts = QUORATE_TRY(changed_texts(texts_in(state.files), change, state.record));
-        const auto files = QUORATE_TRY(shared_files_of(texts));
-        if (files == state.files) return {};
-        const auto reply = QUORATE_TRY(ask(consensus::WriteFiles{state.files_revision, files}));
-        const auto after = state_after(reply);
-        if (after) return {};
-        if (after.error().kind != FailureKind::refused || !reply.state ||
-            attempt == change_attempts_max)
-            return tl::unexpected(after.error());
-        state = *reply.state;
-    }
+    return write_config(ask, change, [](consensus::WriteFiles write) { return write; });
+}
+
+Result<void> begin_lock_out(const AskChange& ask, const std::vector<consensus::ServerId>& untrusted,
+                            const Operation& restarts) {
+    const auto change = [&](machine::SharedConfig& config, const auto&) -> Result<void> {
+        if (id_for(pki::CaRollout::lock_out, config.ca, restarts.id.value) != restarts.id)
+            return refused("the CA has just changed; run the command again", "");
+        config.token.clear();
+        for (const OperationId id : {restarts.id, std::get<Rollout>(restarts.what).next})
+            config.generations[id] = {{}, clock::wall()};
+        return {};
+    };
+    return write_config(ask, change, [&](consensus::WriteFiles write) {
+        return consensus::LockOut{untrusted, std::move(write), restarts};
+    });
 }
 
 }  // namespace quorate::servers

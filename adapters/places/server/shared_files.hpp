@@ -29,4 +29,8 @@ Result<consensus::SharedState> make_change(const AskChange& ask, consensus::Chan
 // Unavailable: the server does not run, or has no majority.
 Result<void> change_shared_config(const AskChange& ask, const machine::ConfigChange& change);
 
+// Makes the change LockOut (core/consensus/lock_out.hpp). `restarts`: its first rollout.
+Result<void> begin_lock_out(const AskChange& ask, const std::vector<consensus::ServerId>& untrusted,
+                            const Operation& restarts);
+
 }  // namespace quorate::servers

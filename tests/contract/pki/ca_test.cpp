@@ -6,6 +6,7 @@
 
 #include <filesystem>
 
+#include "adapters/pki/ca_rotation.hpp"
 #include "adapters/pki/pki.hpp"
 #include "adapters/pki/x509.hpp"
 #include "tests/support/temp_dir.hpp"
@@ -27,6 +28,29 @@ std::vector<Ca> a_replacement(const Ca& first) {
 
 bool signs_with_first(const Ca& ca) {
     return belong_together(certificates_in(ca.certificates).front().get(), key_in(ca.key).get());
+}
+
+// Agents repeat each step, and one that was away may take an old one at any time.
+TEST(Ca, OfALockOutIsNewWhateverRotationHadBegunAndEachStepActsOnce) {
+    using enum RolloutPoint;
+    for (const Ca& leaked : a_replacement(make_ca().value())) {
+        const OperationId first = id_for(CaRollout::lock_out, leaked, 1ULL << 50);
+        const std::pair<RolloutPoint, OperationId> steps[] = {
+            {before_restart, first},
+            {after_restarts, first},
+            {before_restart, second_rollout_of(first)}};
+        Ca ca = leaked;
+        for (const auto& step : steps) {
+            for (const auto& other : steps)
+                EXPECT_EQ(ca_at(other.first, other.second, ca).value() != ca, &other == &step);
+            ca = ca_at(step.first, step.second, ca).value();
+        }
+        for (const auto& [point, id] : steps)
+            EXPECT_EQ(ca_at(point, id, ca).value(), ca);
+        ASSERT_EQ(fingerprints_in(ca.certificates).size(), 1U);
+        EXPECT_THAT(fingerprints_in(leaked.certificates),
+                    testing::Not(testing::Contains(fingerprints_in(ca.certificates).front())));
+    }
 }
 
 TEST(Ca, IsReplacedInThreeStepsThatTrustBothInBetween) {

@@ -10,6 +10,8 @@
 
 #include "adapters/http/client.hpp"
 #include "adapters/peer/client.hpp"
+#include "adapters/peer/signed_report.hpp"
+#include "adapters/pki/pki.hpp"
 #include "adapters/process/open_files.hpp"
 #include "tests/e2e/support/lifecycle.hpp"
 
@@ -123,6 +125,11 @@ TEST_F(Network, AClientsCertificateOpensThePortOfClientsAlone) {
     };
     EXPECT_TRUE(report("agent-1"));
     EXPECT_FALSE(report("client"));
+    std::filesystem::create_directory(pki("thief"));
+    for (const std::string file : {"ca.crt", "ca.key"})
+        std::filesystem::copy_file(pki(file), pki("thief/" + file));
+    ASSERT_TRUE(pki::ensure_certificate(pki("thief"), "agent-1", peer::agent_name(Ordinal{1})));
+    EXPECT_FALSE(report("thief/agent-1")) << "the CA's key makes no listed key";
     EXPECT_FALSE(report("peer"));
 }
 

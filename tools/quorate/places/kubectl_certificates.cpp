@@ -1,7 +1,9 @@
 // KubectlRemote::ca_store(): each pod has its own certificates, and the CA is in a Secret.
+#include "adapters/base/base64.hpp"
 #include "adapters/json/field.hpp"
 #include "adapters/json/text.hpp"
 #include "adapters/kube/pki.hpp"
+#include "adapters/pki/signing_key.hpp"
 #include "tools/quorate/places/by_kubectl.hpp"
 #include "tools/quorate/remote/certificates.hpp"
 #include "tools/quorate/remote/operation.hpp"
@@ -65,6 +67,33 @@ class CaSecret final : public CaStore {
                         restart_of_vcluster(),
                     "pod " + pod.name);
         return {};
+    }
+
+    // A volume gives no access to Secrets, so the new key is safe before the CA is replaced.
+    Result<void> begin_lock_out(const std::vector<std::string>&,
+                                const Operation& rollout) override {
+        if (!needs_restarts())
+            return failure_of(FailureCause::refusal, "the cluster is paused; resume it first");
+        const std::string text =
+            QUORATE_TRY(cluster_.kubectl({"get", "secret", cluster_.name() + "-backup-key",
+                                          "--ignore-not-found", "--output", "json"}));
+        if (nlohmann::json secret = json_in(text); secret.is_object()) {
+            secret["data"][pki::signing_key_file] =
+                to_base64(QUORATE_TRY(pki::new_signing_key()).pem);
+            QUORATE_TRY(cluster_.kubectl({"replace", "--filename", "-"}, json_line(secret)));
+        }
+        return request_operation(remote_, rollout);
+    }
+    std::string left_after_lock_out() const override {
+        return "- Restart the pods that mount the Secrets of quorate.clients. Give other clients "
+               "new certificates from Secret " +
+               name_ + ".\n" +
+               (cluster_.is_in_vcluster()
+                    ? "- vCluster is cut off until you " + restart_of_vcluster() + "\n"
+                    : "") +
+               "- If etcd's authentication is on, check its users and change their passwords.\n"
+               "- If there is a backup, keep its new public key, which " +
+               remote_.command("status") + " then shows, for --signed-by.\n";
     }
 
   private:

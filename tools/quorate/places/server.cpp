@@ -17,6 +17,7 @@
 #include "adapters/status/claims.hpp"
 #include "core/consensus/give_up.hpp"
 #include "core/rules/checkup/checkup.hpp"
+#include "core/rules/operations.hpp"
 #include "core/rules/quorum.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/remote/member.hpp"
@@ -164,7 +165,7 @@ std::optional<Finding> problem_of_servers(const consensus::ServerView& view,
             doubt == peer::Doubt::expired
                 ? NextStep{"correct the clock here, or run quorate status on that server"}
                 : NextStep{"run quorate status there. If your cluster serves, this disk is from "
-                           "before a rotation of the CA: run this, and then join again",
+                           "before a change of its CA or servers: run this, and then join again",
                            leave_alone}};
     }
     if (refusal) return std::nullopt;
@@ -181,6 +182,36 @@ std::optional<Finding> problem_of_servers(const consensus::ServerView& view,
                     "Only if they are lost for good",
          agent::verb_action(
              {"server", "give-up", servers::names_of_servers(*view.state, view.missing, " ")})}};
+}
+
+// A lock-out that is under way ends both problems.
+void add_problems_of_trust(const machine::Layout& layout, const consensus::ServerView& view,
+                           ClusterStatus& status) {
+    const auto& record = view.state->record;
+    if (record && record->operation && !has_ended(*record->operation) &&
+        is_lock_out(*record->operation))
+        return;
+    const StepAction lock_out = agent::verb_action({"lock-out", "--secrets"});
+    const auto ca = pki::read_ca(layout.pki()).value_or(std::nullopt);
+    if ((ca && ca->lock_out != 0) || read_file(layout.token()).value_or(std::nullopt) == "")
+        status.problems.insert(status.problems.begin(),
+                               {Topic::replica,
+                                view.self.replica,
+                                {},
+                                "a lock-out was cancelled or has failed, so the untrusted machine "
+                                "can still reach etcd",
+                                "keeps refusing that machine as a server",
+                                {"run it again", lock_out}});
+    else if (!view.unlisted_caller.empty())
+        status.problems.insert(
+            status.problems.begin(),
+            {Topic::replica,
+             view.self.replica,
+             {},
+             "the machine at " + view.unlisted_caller +
+                 " calls with a certificate of this cluster, but is no listed server",
+             "gives it nothing, but etcd accepts whatever the cluster's CA has signed",
+             {"if it is a former server of yours, stop Quorate there. Otherwise run", lock_out}});
 }
 
 // Quorate never writes the files of an owner. Each machine reports its own.
@@ -423,6 +454,7 @@ Result<ClusterStatus> ServerRemote::status() {
     for (Finding& one : status.problems)
         if (!name_failing_disk(one, layout()) && !name_failing_agent(one, *view))
             name_silent_server(one, layout(), *view, doubts());
+    add_problems_of_trust(layout(), *view, status);
     if (local_.options.is_adopted)
         add_problems_of_owners_files(layout(), local_.self.replica, status);
     else if (!local_.options.is_on_loopback)

@@ -1,7 +1,13 @@
 // ServerRemote::ca_store(): the CA is among the files that the servers share.
+#include <set>
+
 #include "adapters/pki/clients.hpp"
 #include "adapters/pki/pki.hpp"
+#include "adapters/places/machine/backup_setup.hpp"
 #include "adapters/places/machine/starting_config.hpp"
+#include "adapters/places/server/shared_files.hpp"
+#include "core/consensus/lock_out.hpp"
+#include "tools/quorate/home.hpp"
 #include "tools/quorate/places/server.hpp"
 #include "tools/quorate/places/server_rollout.hpp"
 #include "tools/quorate/remote/certificates.hpp"
@@ -42,7 +48,75 @@ class CaDirectory final : public CaStore {
     }
     std::string for_clients() const override { return files_for_clients(layout_.pki()); }
 
+    Result<void> begin_lock_out(const std::vector<std::string>& names,
+                                const Operation& rollout) override {
+        if (!names.empty() && layout_.is_of_up())
+            return bad_input("all servers of quorate up are on this machine; use --secrets");
+        if (is_paused(layout_))
+            return failure_of(FailureCause::refusal, "the cluster is paused; resume it first");
+        const auto view = QUORATE_TRY(from_cluster(servers::ask_view(layout_)));
+        if (!view.is_confirmed || !view.missing.empty())
+            return refusal("no majority of the servers answers; see " + remote_.command("status"));
+        const auto untrusted = QUORATE_TRY(ids_of(names, view));
+        if (const auto missing = missing_for_lock_out(untrusted, view); !missing.empty())
+            return refusal(
+                "no answer from server " + servers::names_of_servers(*view.state, missing) +
+                ", which would go on trusting the old keys; start it, or add its name to this "
+                "command and let it join again later");
+        if (view.state->desired.size() < untrusted.size() + 3)
+            warn("with fewer than 3 servers, the cluster does not serve while one restarts");
+        auto begun = servers::begin_lock_out(servers::through_server(layout_), untrusted, rollout);
+        if (!begun && begun.error().kind != FailureKind::unknown)
+            return refusal(begun.error().what);
+        if (!begun)
+            begun.error().what += "; it may still begin, so see " + remote_.command("status");
+        return from_cluster(std::move(begun));
+    }
+    std::string left_after_lock_out() const override {
+        std::string text = "- Check that " + remote_.command("server list") +
+                           " shows only your servers, and that " + remote_.command("set") +
+                           " and the backup are as you left them.\n";
+        if (present(layout_.adopted_members()))
+            text +=
+                "- etcd has your own certificates, which Quorate does not change. Until you "
+                "replace their CA and the passwords, that machine can read and write all data.\n";
+        else
+            text +=
+                "- Restart every client that reads its files only at startup, such as "
+                "kube-apiserver. Give new files from " +
+                layout_.pki().string() + " to clients that have copies.\n";
+        text +=
+            "- If etcd's authentication is on, check its users and change their passwords.\n"
+            "- Where you keep the token for new machines, put the new one from " +
+            layout_.token().string() + ".\n";
+        if (present(machine::backup_settings_file(layout_)))
+            text += "- Revoke the credentials of the backup's store, and give new ones with " +
+                    remote_.command("backup enable") + ". Keep the new public key, which " +
+                    remote_.command("status") + " then shows, for --signed-by.\n";
+        return text;
+    }
+
   private:
+    static tl::unexpected<Failure> refusal(const std::string& why) {
+        return failure_of(FailureCause::refusal, "nothing was changed: " + why);
+    }
+
+    Result<std::vector<consensus::ServerId>> ids_of(const std::vector<std::string>& names,
+                                                    const consensus::ServerView& view) const {
+        std::set<consensus::ServerId> ids;
+        for (const std::string& name : names) {
+            const auto server = server_named(*view.state, name);
+            if (!server)
+                return bad_input("there is no server " + name + "; if it was removed before, run " +
+                                 remote_.command("lock-out", " --secrets"));
+            if (*server == view.self)
+                return bad_input("this is server " + name +
+                                 "; run the command on a server that you trust");
+            ids.insert(server->id);
+        }
+        return std::vector(ids.begin(), ids.end());
+    }
+
     // The agents would do this a moment later, but a script restarts its clients at once. The last
     // step of a rotation is refused while it fails.
     void update_clients() const {

@@ -39,6 +39,7 @@ void add_verbs(const Verb& program) {
     add_backup_of_pods(program, kubectl_locator);
     add_restore(program, kubectl_locator);
     add_certificates(program, kubectl_locator);
+    add_lock_out_of_volumes(program, kubectl_locator);
     add_client(program, kubectl_locator);
     add_auth(program, kubectl_locator);
     add_helm_upgrade(program, kubectl_locator);

@@ -41,6 +41,12 @@ class CaStore {
     virtual std::string for_clients() const = 0;
     // Between those steps. Refused: a client is known to trust only the old CA.
     virtual Result<void> check_clients() const { return {}; }
+
+    // Locks these servers out, and has the agents begin this rollout. A refusal changes nothing.
+    virtual Result<void> begin_lock_out(const std::vector<std::string>& servers,
+                                        const Operation& rollout) = 0;
+    // Lines for people: what they must replace or restart after a lock-out.
+    virtual std::string left_after_lock_out() const = 0;
 };
 
 // Of the rolling restart for this step of a CA rotation.

@@ -7,6 +7,7 @@
 #include "adapters/base/random.hpp"
 #include "adapters/config/settings.hpp"
 #include "adapters/status/status_json.hpp"
+#include "core/rules/operations.hpp"
 #include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/remote/certificates.hpp"
 #include "tools/quorate/remote/last_words.hpp"
@@ -85,6 +86,11 @@ class Watched {
         const auto& report = status.operation;
         if (!report || has_ended()) return;
         if (status.operation_revision < revision_) return;
+        if (const auto* second = std::get_if<Rollout>(&report->operation.what);
+            second != nullptr && second->previous == id_) {
+            id_ = report->operation.id;
+            ++followed_;
+        }
         if (report->operation.id == id_) {
             report_ = report;
             revision_ = status.operation_revision;
@@ -96,15 +102,16 @@ class Watched {
     const std::optional<OperationReport>& report() const { return report_; }
     bool has_ended() const { return report_ && quorate::has_ended(report_->operation); }
     // Grows with each step.
-    std::pair<OperationStage, std::uint32_t> position() const {
+    std::tuple<int, OperationStage, std::uint32_t> position() const {
         if (!report_) return {};
-        return {report_->operation.stage, report_->done};
+        return {followed_, report_->operation.stage, report_->done};
     }
     bool is_replaced() const { return is_replaced_; }
     bool has_answered(Ordinal replica) const { return have_answered_.contains(replica); }
 
   private:
     OperationId id_;
+    int followed_ = 0;  // from the first rollout of a lock-out to its second
     std::optional<OperationReport> report_;
     RecordRevision revision_;
     bool is_replaced_ = false;
@@ -218,6 +225,8 @@ Result<void> watch_operation(Remote& target, OperationId id, Span timeout) {
 const char* state_after_withdrawal(const Operation& operation) {
     if (agent::is_restore(operation)) return "the cluster keeps its former data";
     if (std::holds_alternative<Downgrade>(operation.what)) return "no replica was restarted";
+    if (is_lock_out(operation))
+        return "the old CA may still be trusted, so the lock-out is not complete; run it again";
     if (is_ca_rotation(operation))
         return "a CA that has changed stays changed, and members and clients keep working";
     return "restarted replicas go back to their former configuration";

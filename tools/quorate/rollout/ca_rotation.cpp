@@ -5,8 +5,11 @@
 #include "adapters/json/text.hpp"
 #include "adapters/kube/pki.hpp"
 #include "adapters/pki/pki.hpp"
+#include "core/base/limits.hpp"
+#include "core/rules/operations.hpp"
 #include "tools/quorate/remote/agents.hpp"
 #include "tools/quorate/remote/certificates.hpp"
+#include "tools/quorate/remote/last_words.hpp"
 #include "tools/quorate/remote/operation.hpp"
 
 namespace quorate::cli {
@@ -88,7 +91,50 @@ Result<void> change_ca(Remote& target, CaStore& store, CaRollout step, Span time
     return from_cluster(advance_without_restarts(store, rollout));
 }
 
+std::string title_of_lock_out(const std::vector<std::string>& servers) {
+    std::string names;
+    for (const std::string& name : servers)
+        names += (names.empty() ? " of " : ", ") + name;
+    return ("lock-out" + names).substr(0, limits::detail_max);
+}
+
+// The same command again watches the lock-out that is under way.
+Result<OperationId> begin_lock_out(Remote& target, CaStore& store,
+                                   const std::vector<std::string>& servers) {
+    const auto last = QUORATE_TRY(last_operation(target));
+    const std::string title = title_of_lock_out(servers);
+    if (last && last->stage < OperationStage::reverting) {
+        if (is_lock_out(*last) && last->title == title) return last->id;
+        return refuse_beside(target, *last);
+    }
+    const auto ca = QUORATE_TRY(with_cause(FailureCause::other, store.read()));
+    const OperationId id = new_rollout_id(CaRollout::lock_out, ca);
+    const LastWords words("interrupted; the lock-out may have begun: see " +
+                          target.command("status"));
+    QUORATE_TRY(store.begin_lock_out(
+        servers,
+        {id, {}, OperationStage::open, title, "", Rollout{.next = pki::second_rollout_of(id)}}));
+    return id;
+}
+
 }  // namespace
+
+Result<void> lock_out(Remote& target, CaStore& store, const std::vector<std::string>& servers,
+                      Span timeout) {
+    const OperationId id = QUORATE_TRY(begin_lock_out(target, store, servers));
+    std::cout
+        << "every member restarts twice; then only the new CA is trusted. What is left to you:\n"
+        << store.left_after_lock_out() << std::flush;
+    QUORATE_TRY(watch_operation(target, id, timeout));
+    const auto ca = QUORATE_TRY(with_cause(FailureCause::other, store.read()));
+    if (pki::stage_of(ca) != pki::Stage::settled)
+        return failure_of(FailureCause::other,
+                          "the restarts have ended, but the old CA is still trusted; run the "
+                          "lock-out again");
+    std::cout << "Quorate's secrets are replaced; now do what is left to you, as listed above"
+              << std::endl;
+    return {};
+}
 
 Result<void> rotate_ca(Remote& target, CaStore& store, CaRollout step, Span timeout) {
     QUORATE_TRY(change_ca(target, store, step, timeout));

@@ -15,4 +15,8 @@ namespace quorate::cli {
 // Prints each step. `timeout` is passed to watch_operation().
 Result<void> rotate_ca(Remote& target, CaStore& store, pki::CaRollout step, Span timeout);
 
+// Takes both steps without a pause, and watches them. `servers`: those that are no longer trusted.
+Result<void> lock_out(Remote& target, CaStore& store, const std::vector<std::string>& servers,
+                      Span timeout);
+
 }  // namespace quorate::cli

@@ -5,7 +5,6 @@
 #include <nlohmann/json.hpp>
 
 #include "adapters/base/files.hpp"
-#include "adapters/places/machine/backup_setup.hpp"
 #include "adapters/places/server/directory.hpp"
 #include "adapters/places/server/server.hpp"
 #include "adapters/servers/network.hpp"
@@ -45,13 +44,6 @@ Result<void> not_changed(const ServerRemote& target, const std::string& subject,
                                                          : "; nothing was changed. See ";
     failure.what += target.command("status");
     return from_cluster(std::move(failure));
-}
-
-std::string ports_between_servers(const machine::Layout& layout) {
-    const auto server = servers::read_local_server(layout);
-    const servers::Ports ports(server ? server->options.port_base : servers::default_port_base);
-    return std::to_string(ports.door) + ", " + std::to_string(ports.reports) +
-           " and etcd's peer port";
 }
 
 // The server does that itself if it runs.
@@ -95,9 +87,10 @@ Result<void> list_servers(const machine::Layout& layout, const std::string& form
                        {"leaving", is_leaving}});
         table.push_back({server.name, std::to_string(replica.value),
                          address.empty() ? "-" : address, answers ? "yes" : "no",
-                         is_leaving    ? "is being removed"
-                         : is_acceptor ? "voter"
-                                       : "joining"});
+                         server.is_untrusted ? "is locked out"
+                         : is_leaving        ? "is being removed"
+                         : is_acceptor       ? "voter"
+                                             : "joining"});
     }
     if (!printed({format}, all)) std::cout << render_table(table) << std::flush;
     return {};
@@ -140,16 +133,8 @@ Result<void> remove_server(const machine::Layout& layout, const std::string& nam
                       : " is removed, and sets its data aside when it learns of that: ")
               << servers::tolerance_of(static_cast<std::uint32_t>(left ? left->acceptors.size()
                                                                        : after->desired.size()))
-              << "\nAnyone with its files can still read and change all data and settings, and "
-                 "would receive a new token and CA too. If others may have them, FIRST let only "
-                 "the remaining servers reach "
-              << ports_between_servers(layout) << " of each server, and keep it so. Then run "
-              << target.command("token rotate") << " and "
-              << target.command("certificates rotate", " --ca") << std::endl;
-    if (present(machine::backup_settings_file(layout)))
-        std::cout << "It also knew the backup's credentials, and its signing key, which cannot be "
-                     "replaced. Once the ports are closed, give the store new credentials with "
-                  << target.command("backup enable") << std::endl;
+              << "\nIts files still open etcd's ports and the backup. If others may have them, run "
+              << target.command("lock-out", " --secrets") << std::endl;
     return {};
 }
 

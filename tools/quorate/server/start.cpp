@@ -327,6 +327,10 @@ Result<void> serve(const ServerArguments& arguments) {
 }
 
 Result<servers::Token> join_token_of(const machine::Layout& layout, Span valid_for) {
+    if (read_file(layout.token()).value_or(std::nullopt) == "")
+        return failure_of(
+            FailureCause::refusal,
+            "no machine can join until a lock-out has replaced the token; see quorate status");
     return servers::short_lived_token(QUORATE_TRY(read_password(layout.token())),
                                       cluster_name(layout), clock::wall() + valid_for);
 }

@@ -409,6 +409,24 @@ TEST(Rollout, FinishesOnlyAfterItsGenerationIsKept) {
     state.facts.record->operation->stage = done;
     EXPECT_EQ("T10 -> idle", moved(turn_rollout(state)));
 }
+TEST(Rollout, OfALockOutIsFollowedByItsSecondInTheSameWrite) {
+    State state = rolling(0, 3, committed);
+    state.facts.record->operation->what = Rollout{.next = OperationId{99}};
+    state.rollout.phase = RolloutPhase::keeping;
+    state.facts.operations.kept = id;
+    const auto turn = turn_rollout(state);
+    const Operation second = *std::get<WriteRecord>(turn->commands.at(0)).record.operation;
+    EXPECT_EQ(second.id, OperationId{99});
+    EXPECT_EQ(second.stage, open);
+    EXPECT_EQ(std::get<Rollout>(second.what), Rollout{.previous = id});
+}
+TEST(Generation, OfTheSecondRolloutOfALockOutIsNotTriedWithoutTheTurn) {
+    ClusterRecord record = *during(rollout()).facts.record;
+    record.operation->what = Rollout{.previous = OperationId{99}};
+    EXPECT_EQ(OperationId{}, generation_to_start(record, Ordinal{0}));
+    record.turn = Ordinal{0};
+    EXPECT_EQ(id, generation_to_start(record, Ordinal{0}));
+}
 TEST(Generation, OfARolloutIsStartedWithOnlyUntilItIsRevertedOrHasEnded) {
     for (const OperationStage stage : {open, committed, reverting, done, cancelled, failed})
         EXPECT_EQ(stage == open || stage == committed ? id : OperationId{},

@@ -1,0 +1,158 @@
+// Which keys a server believes, and how one is locked out.
+#include "core/consensus/lock_out.hpp"
+
+#include <gtest/gtest.h>
+
+#include "core/wire/consensus.hpp"
+
+namespace quorate::consensus {
+namespace {
+
+struct LockingOut : testing::Test {
+    // Server n has the id n, the replica n - 1, a member, and its name as its key.
+    static Proposal with_servers(const std::string& names) {
+        Proposal proposal;
+        SharedState& state = proposal.state;
+        state.desired = Desired{0, PodManagement::ordered};
+        state.record.emplace().stage = RecordStage::formed;
+        for (std::uint32_t i = 0; i < names.size(); ++i) {
+            const std::string name(1, names[i]);
+            admit({name, ServerId{i + 1}, {}, {{name}}}, state);
+            state.record->replicas[Ordinal{i}].member_id = MemberId{i + 1};
+            state.record->replicas[Ordinal{i}].claim = VolumeClaim::holding;
+            proposal.acceptors.push_back({Ordinal{i}, AcceptorId{i + 1}});
+        }
+        return proposal;
+    }
+    static LockOut lock_out_of(std::vector<ServerId> servers, std::uint64_t id = 7) {
+        return {std::move(servers),
+                {0, {{"token", ""}}},
+                {OperationId{id}, {}, OperationStage::open, "lock-out", "", Rollout{}}};
+    }
+    Standing standing(std::uint32_t replica, const KeyChain& chain) const {
+        return standing_of(Ordinal{replica}, chain, key_list_of(three));
+    }
+
+    Proposal three = with_servers("abc");
+    SharedState& state = three.state;
+};
+
+TEST_F(LockingOut, AKeyIsListedOnlyForItsOwnReplica) {
+    EXPECT_EQ(standing(1, {{{"b"}}}), Standing::listed);
+    EXPECT_EQ(standing(0, {{{"b"}, 1'000}, {{"a"}}}), Standing::unlisted);
+    EXPECT_EQ(standing(1, {{{"x"}}}), Standing::unlisted);
+    EXPECT_EQ(standing(1, {}), Standing::unlisted);
+}
+
+TEST_F(LockingOut, ALaterServerIsKnownByTheServersThatAdmittedIt) {
+    EXPECT_EQ(standing(3, {{{"d"}, 4}, {{"a"}}}), Standing::admitted_later);
+    EXPECT_EQ(standing(3, {{{"e"}, 5}, {{"d"}, 4}, {{"a"}}}), Standing::admitted_later);
+    EXPECT_EQ(standing(3, {{{"e"}, 5}, {{"d"}, 4}}), Standing::unlisted);
+}
+
+TEST_F(LockingOut, ARemovedServerVouchesNeitherForItselfNorForAnother) {
+    state.servers.erase(Ordinal{2});
+    EXPECT_EQ(standing(2, {{{"c"}, 3}, {{"a"}}}), Standing::unlisted);
+    EXPECT_EQ(standing(2, {{{"x"}, 1'000}, {{"c"}, 3}, {{"a"}}}), Standing::unlisted);
+}
+
+TEST_F(LockingOut, ALaterServerActsOnlyAsAReplicaThatIsVacant) {
+    const KeyChain later{{{"d"}, 4}, {{"a"}}};
+    EXPECT_TRUE(may_act_as(Ordinal{3}, later, key_list_of(three)));
+    EXPECT_FALSE(may_act_as(Ordinal{1}, later, key_list_of(three)));
+}
+
+TEST_F(LockingOut, OneChangeRefusesTheKeyRemovesTheServerAndBeginsTheRestarts) {
+    const RecordRevision before = state.record->revision;
+    ASSERT_FALSE(consensus::apply(lock_out_of({ServerId{3}}), {}, state));
+    EXPECT_EQ(standing(2, {{{"c"}, 3}, {{"a"}}}), Standing::unlisted);
+    EXPECT_FALSE(state.desired.includes(Ordinal{2}));
+    EXPECT_EQ(state.files.at(0).name, "token");
+    EXPECT_EQ(state.record->operation->id, OperationId{7});
+    EXPECT_GT(state.record->revision, before) << "a write in flight would drop the operation";
+
+    const SharedState once = state;
+    EXPECT_FALSE(consensus::apply(lock_out_of({ServerId{3}}), {}, state));
+    EXPECT_FALSE(consensus::apply(CancelRemovals{}, {}, state));
+    EXPECT_EQ(state, once);
+}
+
+TEST_F(LockingOut, ARefusalChangesNothing) {
+    const auto expect_refusal = [&](const LockOut& change) {
+        const SharedState before = state;
+        EXPECT_TRUE(consensus::apply(change, {}, state));
+        EXPECT_EQ(state, before);
+    };
+    expect_refusal(lock_out_of({ServerId{1}, ServerId{2}, ServerId{3}}));
+    ++state.files_revision;
+    expect_refusal(lock_out_of({ServerId{3}}));
+    --state.files_revision;
+    remove({ServerId{2}}, state);
+    expect_refusal(lock_out_of({}));
+    ASSERT_FALSE(consensus::apply(CancelRemovals{}, {}, state));
+    state.record->operation = lock_out_of({}, 8).restarts;
+    expect_refusal(lock_out_of({ServerId{3}}));
+}
+
+TEST_F(LockingOut, TheKeyCountsOnlyWhileTheChangeOfAcceptorsNeedsIt) {
+    const auto keys_during_change = [](Proposal proposal) {
+        lock_out(lock_out_of({ServerId{2}}), proposal.state);
+        proposal.former = proposal.acceptors;
+        proposal.acceptors.erase(proposal.acceptors.begin() + 1);
+        const bool during = key_list_of(proposal).keys.contains(Ordinal{1});
+        proposal.former.clear();
+        EXPECT_FALSE(key_list_of(proposal).keys.contains(Ordinal{1}));
+        return during;
+    };
+    EXPECT_FALSE(keys_during_change(three));
+    EXPECT_TRUE(keys_during_change(with_servers("ab")));
+}
+
+TEST_F(LockingOut, EndsTheAdmissionsThatTheListHasForgotten) {
+    ASSERT_FALSE(consensus::apply(lock_out_of({}), {}, state));
+    EXPECT_EQ(standing(3, {{{"d"}, 4}, {{"a"}}}), Standing::unlisted);
+}
+
+TEST_F(LockingOut, NeedsEveryServerThatStays) {
+    ServerView view;
+    view.state = state;
+    view.taking_part = {Ordinal{0}};
+    EXPECT_EQ(missing_for_lock_out({ServerId{3}}, view), std::vector{Ordinal{1}});
+    EXPECT_TRUE(missing_for_lock_out({ServerId{2}, ServerId{3}}, view).empty());
+}
+
+TEST_F(LockingOut, AMachineThatShowedTheOldTokenIsNotAdmittedAfterwards) {
+    const AdmitServer applicant{"d", ServerId{4}, {}, {{"d"}, state.files_revision}};
+    ASSERT_FALSE(consensus::apply(lock_out_of({}), {}, state));
+    EXPECT_TRUE(consensus::apply(applicant, {}, state));
+}
+
+TEST_F(LockingOut, ATokenGivesNeitherTheIdNorTheKeyOfAListedServer) {
+    EXPECT_TRUE(admit({"b", ServerId{2}, {}, {{"x"}}}, state));
+    EXPECT_TRUE(admit({"d", ServerId{4}, {}, {{"b"}}}, state));
+    EXPECT_FALSE(admit({"b", ServerId{2}, {}, {{"b"}}}, state)) << "a request may be repeated";
+}
+
+TEST(UnlistedCallers, AreSuspectAtOnceUnlessTheyAreRemovedServersThatSoonStop) {
+    const Instant start = Instant{} + hours(1);
+    UnlistedCallers callers;
+    for (int second = 0; second < 15; ++second)
+        callers.note("10.0.0.3", true, start + seconds(second));
+    EXPECT_EQ(callers.suspect(start + seconds(15)), "");
+    callers.note("10.0.0.3", true, start + seconds(15));
+    EXPECT_EQ(callers.suspect(start + seconds(15)), "10.0.0.3");
+    EXPECT_EQ(callers.suspect(start + hours(1)), "");
+    callers.note("10.0.0.9", false, start + hours(1));
+    EXPECT_EQ(callers.suspect(start + hours(1)), "10.0.0.9");
+}
+
+TEST(Packets, HaveABodyOnlyIfNothingElseIsInThem) {
+    const std::string hello = wire::encode({Hello{1}});
+    const std::size_t index = Packet{Hello{}}.body.index();
+    EXPECT_TRUE(wire::has_body(hello, index));
+    EXPECT_FALSE(wire::has_body(hello, index + 1));
+    EXPECT_FALSE(wire::has_body(hello + wire::encode({MessageBatch{}}), index));
+}
+
+}  // namespace
+}  // namespace quorate::consensus
