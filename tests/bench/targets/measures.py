@@ -1,9 +1,12 @@
 """What is measured. Each measure yields series: a series is a function that runs one round, and returns
 {(row, MiB): (ours, baseline)}. `ours_first` alternates, so that neither side always meets a warmer machine."""
 
+import http.client
 import re
 import resource
+import ssl
 import subprocess
+import sys
 import tempfile
 import time
 from dataclasses import dataclass
@@ -35,6 +38,8 @@ ROWS = {
     "give-up": Row("from `give-up` to the first write", "`--force-new-cluster`", "s", 3),
     "processor": Row("processor time of Quorate on an idle server", "its etcd", "% of a core", 0.15),
     "memory": Row("proportional set size of Quorate there", "its etcd, empty", "MiB", 0.7),
+    "strangers-time": Row("answer time of a server under 100 strangers", "none", "ms", 1.2),
+    "strangers-memory": Row("its proportional set size then", "the same", "MiB", 1.2),
     "simulator": Row("simulated events a second, with equal digests", "an earlier build", "/s", 2, is_minimum=True),
 }
 
@@ -178,6 +183,67 @@ def idle(options):
             yield series
 
 
+STRANGERS = """
+import asyncio, random, ssl, sys
+context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+# One packet with as many empty messages as fit: the most that a byte can make a server decode.
+body = b"\\x82\\x01\\xfc\\x1f" + b"\\x12\\x00" * 2046
+async def call(address):
+    while True:
+        await asyncio.sleep(random.random())
+        try:
+            reader, writer = await asyncio.open_connection(sys.argv[1], 2382, ssl=context, local_addr=(address, 0))
+            writer.write(b"POST /join HTTP/1.1\\r\\nContent-Length: %d\\r\\n\\r\\n%s" % (len(body), body))
+            if (await reader.read(12)).endswith(b"400"):
+                print("answered", flush=True)
+            writer.close()
+        except OSError:
+            pass
+async def main():
+    await asyncio.gather(*map(call, sys.argv[2:]))
+asyncio.run(main())
+"""
+
+
+def strangers(options):
+    """The second server's key calls the door of the first. The memory without strangers is from before the first."""
+    def answer_ms():
+        context = ssl.create_default_context(cafile=f"{ours.pki}/ca.crt")
+        context.check_hostname = False
+        context.load_cert_chain(*(f"{ours.dir}/m1/pki/agent-1.{part}" for part in ("crt", "key")))
+        door, times = http.client.HTTPSConnection(ours.address(0), 2382, context=context), []
+        for _ in range(200):
+            time.sleep(0.02)  # the pace of the measured calls
+            began = time.monotonic()
+            door.request("POST", "/question", "")
+            with door.getresponse() as answer:
+                if answer.status != 200 or answer.read():
+                    raise SystemExit("the door refuses a listed server")
+            times.append(time.monotonic() - began)
+        return numpy.mean(times[1:]) * 1000
+
+    def under_strangers():
+        with subprocess.Popen([sys.executable, "-c", STRANGERS, ours.address(0), *addresses], stdout=subprocess.PIPE) as all_:
+            try:
+                if not all_.stdout.readline():
+                    raise SystemExit("no stranger has reached the door")
+                return answer_ms(), machine.pss_mib(ours.children[0].pid)
+            finally:
+                all_.kill()
+
+    def series(ours_first):
+        (busy_ms, busy_mib), quiet_ms = in_order(ours_first, under_strangers, answer_ms)
+        return {("strangers-time", 0): (busy_ms, quiet_ms), ("strangers-memory", 0): (busy_mib, quiet_mib)}
+
+    addresses = [f"10.77.0.{n}" for n in range(100, 200)]
+    for address in addresses:
+        subprocess.run(["ip", "address", "add", f"{address}/24", "dev", "br0"], check=True)
+    with Servers(options) as ours:
+        quiet_mib = machine.pss_mib(ours.children[0].pid)
+        yield series
+
+
 def simulator(options):
     """Both builds live the same lives. The time is processor time."""
     def lives(program):
@@ -200,4 +266,4 @@ def simulator(options):
 
 
 MEASURES = {"repairs": repairs, "comparisons": comparisons, "care": care, "puts": puts_a_second, "give-up": give_up,
-            "idle": idle, "simulator": simulator}
+            "idle": idle, "strangers": strangers, "simulator": simulator}
