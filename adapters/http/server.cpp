@@ -204,7 +204,7 @@ struct Server::Connection : std::enable_shared_from_this<Server::Connection> {
 
     void read() {
         Moved moved = Moved::some;
-        while ((moved = stream->read(text)) == Moved::some) {
+        while ((moved = read_some()) == Moved::some) {
             const Call caller{{}, {}, {}, address, stream->tls()};
             if (!request) begin_request(caller);
             if (const auto taken = request->take(text, caller))
@@ -212,6 +212,14 @@ struct Server::Connection : std::enable_shared_from_this<Server::Connection> {
         }
         if (moved == Moved::ended) return part();
         await(moved, &Connection::read);
+    }
+
+    Moved read_some() {
+        const bool was_counted = stream->has_answered_handshake();
+        const Moved moved = stream->read(text);
+        if (server->serving.is_known && !was_counted && stream->has_answered_handshake())
+            server->strangers.count_handshake(address, clock::since_boot());
+        return moved;
     }
 
     void begin_request(const Call& caller) {

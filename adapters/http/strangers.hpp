@@ -24,17 +24,19 @@ class Strangers {
     }
 
     // One address cannot use up what all may have.
-    bool may_connect(const std::string& address, Instant now) {
-        if (is_exempt(address, now)) return true;
+    bool may_connect(const std::string& address, Instant now) const {
+        const auto own = rested_at_.find(address);
+        return is_exempt(address, now) ||
+               (all_rested_at_ < now + all_period * all_burst &&
+                (own == rested_at_.end() || own->second < now + each_period * each_burst));
+    }
+
+    // The server has done its part of a handshake. A connection that stalls before costs nothing.
+    void count_handshake(const std::string& address, Instant now) {
+        if (is_exempt(address, now)) return;
         std::erase_if(rested_at_, [&](const auto& one) { return one.second <= now; });
-        const auto found = rested_at_.find(address);
-        const Instant own = found == rested_at_.end() ? now : found->second;
-        const Instant all = std::max(all_rested_at_, now);
-        if (own >= now + each_period * each_burst || all >= now + all_period * all_burst)
-            return false;
-        rested_at_[address] = own + each_period;
-        all_rested_at_ = all + all_period;
-        return true;
+        rested_at_[address] = std::max(rested_at_[address], now) + each_period;
+        all_rested_at_ = std::max(all_rested_at_, now) + all_period;
     }
 
   private:

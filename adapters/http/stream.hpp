@@ -25,6 +25,9 @@ class Stream {
     Moved drop();
 
     const SSL* tls() const { return tls_.get(); }
+    bool has_answered_handshake() const {
+        return tls_ && BIO_number_written(SSL_get_wbio(tls_.get())) > 0;
+    }
 
   private:
     struct Freed {

@@ -259,8 +259,8 @@ TEST_F(Crowded, WithoutAFreeDescriptorTheServerWaits) {
 
 int connections_of(Strangers& strangers, const std::string& address, Instant now) {
     int count = 0;
-    while (count < 1'000 && strangers.may_connect(address, now))
-        ++count;
+    for (; count < 1'000 && strangers.may_connect(address, now); ++count)
+        strangers.count_handshake(address, now);
     return count;
 }
 
