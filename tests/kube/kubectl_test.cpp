@@ -450,7 +450,8 @@ TEST_F(Kubectl, ALockOutEndsWhatAStolenVolumeGives) {
     cluster().await_steady(3);
     EXPECT_EQ(cluster().member_ids(3), ids) << "no member was replaced";
     EXPECT_EQ(writer().acknowledged(), before) << "the writer's certificate is of the stolen CA";
-    write_with_a_new_certificate(3);
+    cluster().forget_certificates();
+    writer().use(cluster().clients(3));
     expect_writes_go_on();
 }
 
