@@ -1,6 +1,5 @@
-// How often callers that a server does not know yet may connect. A TLS handshake takes the loop
-// about half a millisecond, so all of them together get a twentieth of it. Internal header of
-// adapters/http.
+// How often callers that a server does not know yet may have it do a TLS handshake, which takes its
+// only loop. Internal header of adapters/http.
 #pragma once
 
 #include <algorithm>
