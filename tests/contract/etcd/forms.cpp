@@ -44,6 +44,7 @@ std::optional<ExitClass> Real::ended(std::uint8_t o) {
 }
 
 void Real::save(std::uint8_t o) {
+    fs::remove_all(data(o).string() + ".saved");
     fs::copy(data(o), data(o).string() + ".saved", fs::copy_options::recursive);
 }
 void Real::roll_back(std::uint8_t o) {

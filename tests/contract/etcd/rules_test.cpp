@@ -92,6 +92,22 @@ class Rules : public testing::Test {
         EXPECT_TRUE(etcd.eventually([&] { return (why = etcd.ended(o)).has_value(); }));
         return why;
     }
+    // Starts a follower again after `lose_log` has stopped it and changed its data. A leader that
+    // is elected meanwhile, as on a machine that stalls, does not know how far the follower's log
+    // went, and sends it the rest. Such a round says nothing about one whose leader has stayed.
+    std::optional<ExitClass> end_under_one_leader(
+        const std::function<void(std::uint8_t follower)>& lose_log) {
+        for (;;) {
+            const std::uint8_t o = follower();
+            const Term before = list(o).term;
+            lose_log(o);
+            etcd.start(o);
+            std::optional<ExitClass> why;
+            EXPECT_TRUE(etcd.eventually(
+                [&] { return (why = etcd.ended(o)) || etcd.status(o, briefly).serves; }));
+            if (why || list(o).term == before || testing::Test::HasFailure()) return why;
+        }
+    }
 };
 TYPED_TEST_SUITE(Rules, Forms, FormName);
 
@@ -337,26 +353,26 @@ TYPED_TEST(Rules, AWipedMemberThatFoundsAgainIsKnownAlready) {
 }
 
 TYPED_TEST(Rules, AWipedMemberThatJoinsUnderItsOldIdHasLostItsLog) {
-    const std::uint8_t wiped = this->follower();
-    must(this->etcd.put(this->leader(), patience));
-    this->etcd.kill(wiped);
-    this->etcd.wipe(wiped);
-    this->etcd.start(wiped);
-    EXPECT_EQ(this->end_of(wiped), ExitClass::log_lost);
+    const auto wipe = [&](std::uint8_t wiped) {
+        must(this->etcd.put(wiped, patience));
+        this->etcd.kill(wiped);
+        this->etcd.wipe(wiped);
+    };
+    EXPECT_EQ(this->end_under_one_leader(wipe), ExitClass::log_lost);
 }
 
 TYPED_TEST(Rules, ARolledBackMemberWhoseLeaderStayedHasLostItsLog) {
-    const std::uint8_t rolled = this->follower();
-    this->etcd.kill(rolled);
-    this->etcd.save(rolled);
-    this->etcd.start(rolled);
-    ASSERT_TRUE(this->etcd.eventually([&] { return this->etcd.status(rolled).serves; }));
-    for (int n = 0; n < 5; ++n)
-        must(this->etcd.put(rolled, patience));
-    this->etcd.kill(rolled);
-    this->etcd.roll_back(rolled);
-    this->etcd.start(rolled);
-    EXPECT_EQ(this->end_of(rolled), ExitClass::log_lost);
+    const auto roll_back = [&](std::uint8_t rolled) {
+        this->etcd.kill(rolled);
+        this->etcd.save(rolled);
+        this->etcd.start(rolled);
+        ASSERT_TRUE(this->etcd.eventually([&] { return this->etcd.status(rolled).serves; }));
+        for (int n = 0; n < 5; ++n)
+            must(this->etcd.put(rolled, patience));
+        this->etcd.kill(rolled);
+        this->etcd.roll_back(rolled);
+    };
+    EXPECT_EQ(this->end_under_one_leader(roll_back), ExitClass::log_lost);
 }
 
 TYPED_TEST(Rules, AMemberThatWasNotAddedIsNotAdmitted) {
