@@ -187,11 +187,10 @@ Result<void> write_acceptor(const machine::Layout& layout, const consensus::Acce
 }
 
 Result<void> write_key_list(const machine::Layout& layout, const consensus::Acceptor& acceptor) {
-    if (!acceptor.accepted) return {};
-    const consensus::KeyList list = key_list_of(*acceptor.accepted);
-    if (list == read_key_list(layout.key_list())) return {};
-    WrittenKeyList written{{}, list.admissions};
-    for (const auto& [replica, key] : list.keys)
+    const auto list = key_list_of(acceptor);
+    if (!list || list == read_key_list(layout.key_list())) return {};
+    WrittenKeyList written{{}, list->admissions};
+    for (const auto& [replica, key] : list->keys)
         written.keys.push_back({replica, key.value});
     return replace_file(layout.key_list(), json_lines(encoded(written)) + "\n");
 }

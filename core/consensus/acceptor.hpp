@@ -8,10 +8,19 @@
 
 namespace quorate::consensus {
 
+// The only servers that an acceptor speaks with while a lock-out may be chosen without it learning
+// of that (lock_out.hpp).
+struct PromisedKeys {
+    Ballot ballot;  // the promise ends with a chosen proposal of this ballot or a later one
+    KeyList list;
+    bool operator==(const PromisedKeys&) const = default;
+};
+
 struct Acceptor {
     AcceptorName name;
     Ballot promised;  // it accepts no proposal of a lower ballot
     std::optional<Proposal> accepted;
+    std::optional<PromisedKeys> promised_keys = {};
     bool operator==(const Acceptor&) const = default;
 };
 

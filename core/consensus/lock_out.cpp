@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/consensus/roster.hpp"
 #include "core/rules/adoption.hpp"
 
 namespace quorate::consensus {
@@ -24,10 +25,13 @@ std::optional<Refused> other_work_in(const std::optional<ClusterRecord>& record)
 
 }  // namespace
 
+bool has_begun(const LockOut& change, const SharedState& state) {
+    if (!state.record || !state.record->operation) return false;
+    return state.record->operation->id == change.restarts.id;
+}
+
 std::optional<Refused> lock_out(const LockOut& change, SharedState& state) {
-    if (state.record && state.record->operation &&
-        state.record->operation->id == change.restarts.id)
-        return std::nullopt;
+    if (has_begun(change, state)) return std::nullopt;
     if (auto refusal = other_work_in(state.record)) return refusal;
     if (change.files.expected != state.files_revision)
         return Refused{Refusal::conflict, "another server has changed the shared files"};
@@ -53,31 +57,66 @@ std::optional<Refused> lock_out(const LockOut& change, SharedState& state) {
     return std::nullopt;
 }
 
-std::vector<Ordinal> missing_for_lock_out(const std::vector<ServerId>& untrusted,
-                                          const ServerView& view) {
-    std::vector<Ordinal> missing;
-    for (const auto& [replica, server] : view.state->servers)
-        if (!server.is_untrusted && std::ranges::count(untrusted, server.id) == 0 &&
-            std::ranges::count(view.taking_part, replica) == 0)
-            missing.push_back(replica);
-    return missing;
+KeyList keys_that_stay(const LockOut& change, const Acceptor& own) {
+    KeyList staying = trusted_keys(own.accepted->state);
+    for (const ServerId id : change.untrusted)
+        if (const auto server = server_with_id(own.accepted->state, id))
+            staying.keys.erase(server->replica);
+    return staying;
 }
 
-// One of two servers can be locked out only with its own vote.
-KeyList key_list_of(const Proposal& accepted) {
-    const auto is_untrusted = [&](const AcceptorName& name) {
-        const ListedServer* server = accepted.state.servers.find(name.replica);
-        return server != nullptr && server->is_untrusted;
+bool needs_other_votes(const KeyList& staying, const Proposal& accepted) {
+    const auto lacks_majority = [&](const AcceptorSet& all) {
+        AcceptorSet left = all;
+        std::erase_if(left, [&](const auto& name) { return !staying.keys.contains(name.replica); });
+        return !all.empty() && !is_majority(left, all);
     };
-    AcceptorSet trusted = accepted.former;
-    std::erase_if(trusted, is_untrusted);
-    const bool needs_untrusted = !accepted.former.empty() && !is_majority(trusted, accepted.former);
-    KeyList list{{}, accepted.state.admissions};
-    for (const auto& [replica, server] : accepted.state.servers)
-        if (!server.is_untrusted ||
-            (needs_untrusted &&
-             std::ranges::count(accepted.former, replica, &AcceptorName::replica) > 0))
-            list.keys[replica] = server.key;
+    return lacks_majority(accepted.acceptors) || lacks_majority(accepted.former);
+}
+
+std::optional<Refused> check_all_answer(const KeyList& staying, const AcceptorSet& answering,
+                                        const Proposal& accepted) {
+    const SharedState& state = accepted.state;
+    std::string names;
+    for (const auto& [replica, server] : state.servers)
+        if (staying.keys.contains(replica) &&
+            std::ranges::count(answering, replica, &AcceptorName::replica) == 0)
+            names += (names.empty() ? "" : ", ") + server.name;
+    if (!names.empty())
+        return Refused{
+            Refusal::precondition,
+            "no answer from server " + names +
+                ", which would go on trusting the old keys; start it, or add its name to "
+                "this command and let it join again later"};
+    // The servers that stay would count on a vote that is gone, and refuse those that they need.
+    for (const auto& [replica, server] : state.servers)
+        for (const AcceptorSet* set : {&accepted.acceptors, &accepted.former})
+            for (const AcceptorName& name : *set)
+                if (name.replica == replica && staying.keys.contains(replica) &&
+                    std::ranges::count(answering, name) == 0)
+                    return Refused{Refusal::precondition,
+                                   "server " + server.name +
+                                       " has a new disk, and is still joining; wait for that, or "
+                                       "add its name to this command"};
+    return std::nullopt;
+}
+
+KeyList trusted_keys(const SharedState& state) {
+    KeyList list{{}, state.admissions};
+    for (const auto& [replica, server] : state.servers)
+        if (!server.is_untrusted) list.keys[replica] = server.key;
+    return list;
+}
+
+std::optional<KeyList> key_list_of(const Acceptor& acceptor) {
+    if (acceptor.promised_keys) return acceptor.promised_keys->list;
+    if (!acceptor.accepted) return std::nullopt;
+    const Proposal& accepted = *acceptor.accepted;
+    KeyList list = trusted_keys(accepted.state);
+    if (!needs_other_votes(list, accepted)) return list;
+    for (const AcceptorName& name : accepted.former)
+        if (const ListedServer* server = accepted.state.servers.find(name.replica))
+            list.keys[name.replica] = server->key;
     return list;
 }
 

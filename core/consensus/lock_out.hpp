@@ -6,24 +6,39 @@
 //
 // One change begins all of it, so it ends without its command. That change holds no new secret: a
 // server that is locked out may have to accept it.
+//
+// A server that missed the change would believe the thief, and pass on what it proposes. So a
+// majority is not enough: the change is proposed only after every server that stays has promised,
+// on its disk, to speak with no other.
 #pragma once
 
 #include <optional>
-#include <vector>
 
-#include "core/consensus/protocol.hpp"
+#include "core/consensus/acceptor.hpp"
+#include "core/consensus/change.hpp"
 
 namespace quorate::consensus {
+
+bool has_begun(const LockOut& change, const SharedState& state);
 
 // The change LockOut. It may be repeated. With a refusal, `state` is unchanged.
 std::optional<Refused> lock_out(const LockOut& change, SharedState& state);
 
-// The servers that stay and take no part in the consensus. A lock-out must not begin without them:
-// they would go on trusting the keys that it refuses, and pass on what those propose.
-std::vector<Ordinal> missing_for_lock_out(const std::vector<ServerId>& untrusted,
-                                          const ServerView& view);
+// What the proposer of this change asks every server to promise. `own` has accepted a proposal.
+KeyList keys_that_stay(const LockOut& change, const Acceptor& own);
 
-// The keys that a server speaks with after it has accepted this proposal.
-KeyList key_list_of(const Proposal& accepted);
+// Whether the acceptors that stay are no majority, as when one of two servers is locked out.
+bool needs_other_votes(const KeyList& staying, const Proposal& accepted);
+
+// The refusal of a lock-out for which a server that stays is not among `answering`, or has not
+// yet taken the place of the acceptor on its former disk.
+std::optional<Refused> check_all_answer(const KeyList& staying, const AcceptorSet& answering,
+                                        const Proposal& accepted);
+
+// The keys of the servers in this state that are not locked out.
+KeyList trusted_keys(const SharedState& state);
+
+// The keys that a server with this acceptor speaks with; nullopt: the acceptor knows no list.
+std::optional<KeyList> key_list_of(const Acceptor& acceptor);
 
 }  // namespace quorate::consensus

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/mix.hpp"
+#include "core/consensus/lock_out.hpp"
 #include "core/rules/record_edits.hpp"
 
 namespace quorate::consensus {
@@ -39,6 +40,8 @@ std::vector<Ordinal> silent_in(const Proposal& proposal, const AcceptorSet& answ
     return silent;
 }
 
+}  // namespace
+
 const Proposal* proposal_in(const Message& message) {
     if (const auto* offer = std::get_if<Accept>(&message)) return &offer->proposal;
     if (const auto* chosen = std::get_if<Chosen>(&message)) return &chosen->proposal;
@@ -46,7 +49,11 @@ const Proposal* proposal_in(const Message& message) {
     return reply != nullptr && reply->acceptor.accepted ? &*reply->acceptor.accepted : nullptr;
 }
 
-}  // namespace
+bool may_send(Standing sender, const Message& message) {
+    const bool is_list =
+        std::holds_alternative<Chosen>(message) || std::holds_alternative<Accept>(message);
+    return sender == Standing::listed || (sender == Standing::admitted_later && is_list);
+}
 
 Participant::Participant(Acceptor stored, std::uint64_t entropy, Instant now)
     : acceptor_(std::move(stored)),
@@ -64,6 +71,13 @@ bool Participant::holds_lease(Fence fence, Instant until) const {
 std::vector<Ordinal> Participant::missing() const {
     if (!acceptor_.accepted || quorum_is_in_reach() || now_ < started_at_ + silent_after) return {};
     return silent_in(*acceptor_.accepted, acceptors_in_reach());
+}
+
+// Without a quorum nothing is known to be chosen. The Accept repeats one that was sent before.
+std::optional<Message> Participant::newest_list() const {
+    if (is_confirmed_) return Chosen{*known_};
+    if (acceptor_.accepted) return Accept{*acceptor_.accepted};
+    return std::nullopt;
 }
 
 Ready Participant::submit(Request request, Instant now) {
@@ -84,7 +98,10 @@ Ready Participant::receive(Ordinal from, const Message& message, Instant now) {
         is_from_before_others_joined(*theirs, growth_of(*acceptor_.accepted)))
         return advance();
     if (const auto* prepare = std::get_if<Prepare>(&message)) {
-        if (promise(acceptor_, prepare->ballot)) join_round_of_another();
+        if (promise(acceptor_, prepare->ballot)) {
+            if (prepare->staying) acceptor_.promised_keys = {prepare->ballot, *prepare->staying};
+            join_round_of_another();
+        }
         answer(from);
     } else if (const auto* offer = std::get_if<Accept>(&message)) {
         if (accept(acceptor_, offer->proposal)) join_round_of_another();
@@ -160,6 +177,10 @@ void Participant::count(const Acceptor& answer) {
 
 void Participant::learn(const Proposal& chosen) {
     ready_.must_sync |= keep_chosen(acceptor_, chosen);
+    if (acceptor_.promised_keys && acceptor_.promised_keys->ballot <= chosen.rank.ballot) {
+        acceptor_.promised_keys.reset();
+        ready_.must_sync = true;
+    }
     if (known_ && chosen.rank <= known_->rank) return;
     if (!known_ || known_->state.lease != chosen.state.lease) lease_seen_at_ = now_;
     known_ = chosen;
@@ -197,6 +218,9 @@ bool Participant::upkeep_is_due() const {
     if (now_ < upkeep_at_ || !quorum_is_in_reach()) return false;
     if (!is_confirmed_) return true;
     if (known_->rank < acceptor_.accepted->rank) return now_ >= accepted_at_ + upkeep_period;
+    // Only a chosen proposal ends the promises of a lock-out that has failed.
+    if (acceptor_.promised_keys || known_->rank.ballot < last_asked_for_keys_)
+        return now_ >= other_round_until_ + upkeep_period;
     return wanted_acceptors(known_->acceptors, known_->state, {acceptor_.name, voter_}) !=
            known_->acceptors;
 }
@@ -212,11 +236,28 @@ bool Participant::step() {
             return true;
         }
         if (yields_to_another()) return false;
+        if (const auto refusal = check_lock_out_may_begin()) {
+            is_proposed_ ? end_request(Unknown{refusal->text}) : end_request(*refusal);
+            return true;
+        }
         begin_round();
     }
     count(acceptor_);
     if (!round_) return true;
     return round_->proposed ? end_accept() : end_prepare();
+}
+
+// Refuses before any server has promised to do without the others.
+std::optional<Refused> Participant::check_lock_out_may_begin() const {
+    const auto* change = std::get_if<LockOut>(&requests_.front().change);
+    if (change == nullptr || has_begun(*change, acceptor_.accepted->state)) return std::nullopt;
+    const auto& promised = acceptor_.promised_keys;
+    if (promised && !(has_asked_for_keys_ && promised->ballot.proposer == entropy_))
+        return Refused{Refusal::conflict, "the servers are agreeing on another lock-out"};
+    SharedState tried = acceptor_.accepted->state;
+    if (auto refusal = lock_out(*change, tried)) return refusal;
+    return check_all_answer(keys_that_stay(*change, acceptor_), acceptors_in_reach(),
+                            *acceptor_.accepted);
 }
 
 void Participant::begin_round() {
@@ -225,7 +266,24 @@ void Participant::begin_round() {
     highest_round_ = std::max(highest_round_, acceptor_.promised.round) + 1 + attempts_;
     round_ = Round{Ballot{highest_round_, entropy_}, now_, now_ + phase_limit};
     ready_.must_sync |= promise(acceptor_, round_->ballot);
-    ready_.messages.push_back({std::nullopt, Prepare{round_->ballot}});
+    const auto* change = std::get_if<LockOut>(&requests_.front().change);
+    if (change != nullptr && !has_begun(*change, acceptor_.accepted->state)) {
+        round_->staying = keys_that_stay(*change, acceptor_);
+        has_asked_for_keys_ = true;
+        last_asked_for_keys_ = round_->ballot;
+        if (!needs_other_votes(*round_->staying, *acceptor_.accepted))
+            acceptor_.promised_keys = {round_->ballot, *round_->staying};
+    }
+    ready_.messages.push_back({std::nullopt, Prepare{round_->ballot, round_->staying}});
+}
+
+// For a round that would begin a lock-out with the state `next`.
+std::optional<Refused> Participant::check_promised_keys(const SharedState& next) const {
+    const std::optional<KeyList>& staying = round_->staying;
+    if (!staying || staying->keys != trusted_keys(next).keys ||
+        staying->admissions != round_->highest->state.admissions)
+        return Refused{Refusal::conflict, "the list of servers has just changed"};
+    return check_all_answer(*staying, round_->agreeing, *round_->highest);
 }
 
 bool Participant::end_prepare() {
@@ -241,8 +299,13 @@ bool Participant::end_prepare() {
                                  asked->lost == silent_in(*round.highest, round.agreeing) &&
                                  were_long_silent(asked->lost);
     if (now_ < round.ends_at && !none_is_awaited) return false;
+    const auto silent = round.staying && !is_proposed_
+                            ? check_all_answer(*round.staying, round.agreeing, *acceptor_.accepted)
+                            : std::nullopt;
     if (asked != nullptr && round.highest)
         propose_give_up(*asked);
+    else if (silent)
+        end_request(*silent);
     else
         give_up(no_quorum);
     return true;
@@ -279,6 +342,12 @@ bool Participant::propose_change() {
     Proposal next = found;
     round.refusal =
         apply(requests_.front().change, {acceptor_.name.replica, has_expired}, next.state);
+    const auto* change = std::get_if<LockOut>(&requests_.front().change);
+    if (change != nullptr && !round.refusal && !has_begun(*change, found.state)) {
+        round.refusal = check_promised_keys(next.state);
+        if (round.refusal && now_ < round.ends_at) return false;
+        if (round.refusal) next = found;
+    }
     next.acceptors = wanted_acceptors(found.acceptors, next.state, {acceptor_.name, voter_});
     // Once proposed, a change of the acceptors can only be finished, and that needs the new ones.
     if (!is_majority(round.agreeing, next.acceptors)) {
@@ -382,6 +451,13 @@ void Participant::end_request(std::variant<Done, Refused, Unknown> outcome) {
         upkeep_at_ = now_ + upkeep_period;
     else
         ready_.ended.push_back({id, std::move(outcome)});
+    // No other agent can propose a lock-out with this agent's ballot.
+    const auto& promised = acceptor_.promised_keys;
+    if (std::exchange(has_asked_for_keys_, false) && !is_proposed_ && promised &&
+        promised->ballot.proposer == entropy_) {
+        acceptor_.promised_keys.reset();
+        ready_.must_sync = true;
+    }
     requests_.erase(requests_.begin());
     round_.reset();
     yields_until_.reset();

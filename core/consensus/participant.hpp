@@ -23,6 +23,7 @@ inline constexpr Span silent_after = milliseconds(3'500);
 
 struct Prepare {
     Ballot ballot;
+    std::optional<KeyList> staying = {};  // for a LockOut: Acceptor::promised_keys
 };
 struct Accept {
     Proposal proposal;
@@ -42,6 +43,12 @@ struct Poll {
     bool is_reply = false;
 };
 using Message = std::variant<Prepare, Accept, Answer, Chosen, Poll>;
+
+const Proposal* proposal_in(const Message& message);  // nullptr: it has none
+
+// Whether a message of a server with this standing may reach the Participant. One that has joined
+// after the receiver's list may only bring a newer one.
+bool may_send(Standing sender, const Message& message);
 
 struct Envelope {
     std::optional<Ordinal> to;  // absent: every other agent
@@ -83,8 +90,8 @@ class Participant {
     bool holds_lease(Fence fence, Instant until) const;
     // The replicas whose acceptors are silent, if the others are no quorum; otherwise empty.
     std::vector<Ordinal> missing() const;
-    // The own one, and those that have lately sent a poll.
-    AcceptorSet acceptors_in_reach() const;
+    // For a server that does not know this one's key; nullopt: nothing is accepted here.
+    std::optional<Message> newest_list() const;
     Instant wake_at() const { return wake_at_; }
 
     // Requests are carried out one after the other.
@@ -104,6 +111,7 @@ class Participant {
         std::optional<Proposal> proposed = {};  // absent: promises are still collected
         bool carries_request = false;  // false: it only ends an earlier change of acceptors
         std::optional<Refused> refusal = {};
+        std::optional<KeyList> staying = {};  // as in its Prepare
     };
 
     struct LastPoll {
@@ -116,6 +124,7 @@ class Participant {
     void answer(Ordinal to);
     void take_poll(Ordinal from, const Poll& theirs);
     Poll own_poll(bool is_reply) const;
+    AcceptorSet acceptors_in_reach() const;  // the own one, and those that have lately polled
     bool quorum_is_in_reach() const;
     void count(const Acceptor& answer);
     void learn(const Proposal& chosen);
@@ -124,7 +133,9 @@ class Participant {
     void expire_requests();
     bool upkeep_is_due() const;
     bool step();
+    std::optional<Refused> check_lock_out_may_begin() const;
     void begin_round();
+    std::optional<Refused> check_promised_keys(const SharedState& next) const;
     bool end_prepare();
     bool still_listens() const;
     bool were_long_silent(const std::vector<Ordinal>& replicas) const;
@@ -151,9 +162,11 @@ class Participant {
     Instant lease_until_;    // of this agent's own lease
     SmallMap<Ordinal, LastPoll> last_polls_;
 
-    std::vector<Request> requests_;  // the first is being carried out
-    bool is_proposed_ = false;       // some acceptor may have the change of the first request
-    std::uint32_t attempts_ = 0;     // rounds of the first request that another one has overtaken
+    std::vector<Request> requests_;    // the first is being carried out
+    bool is_proposed_ = false;         // some acceptor may have the change of the first request
+    std::uint32_t attempts_ = 0;       // rounds of the first request that another one has overtaken
+    bool has_asked_for_keys_ = false;  // a round of the first request has sent Prepare::staying
+    Ballot last_asked_for_keys_;       // by any request
     std::optional<Round> round_;
     std::uint64_t highest_round_ = 0;  // in any answer
 

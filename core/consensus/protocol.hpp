@@ -95,8 +95,6 @@ struct ServerView {
     std::vector<Ordinal> acceptors;
     std::optional<Ordinal> given_up_by = {};  // is_given_up_by()
     std::string unlisted_caller = {};         // UnlistedCallers::suspect()
-    // Participant::acceptors_in_reach(). A server that cannot write to its disk only answers.
-    std::vector<Ordinal> taking_part = {};
 };
 
 struct Packet {

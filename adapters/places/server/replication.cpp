@@ -86,8 +86,6 @@ consensus::ServerView Replication::view(const consensus::ViewRequest& request) c
         view.acceptors.push_back(acceptor.replica);
     view.holds_lease = participant_->holds_lease(request.fence, now + request.margin);
     view.missing = participant_->missing();
-    for (const consensus::AcceptorName& acceptor : participant_->acceptors_in_reach())
-        view.taking_part.push_back(acceptor.replica);
     return view;
 }
 
@@ -239,22 +237,17 @@ consensus::Reception Replication::receive_newer_list(const consensus::MessageBat
     if (reception == consensus::Reception::split) return meet(batch.from, seen_at);
     for (const auto& [message] : batch.messages)
         if (participant_ && !may_be_a_copy() &&
-            (std::holds_alternative<consensus::Chosen>(message) ||
-             std::holds_alternative<consensus::Accept>(message)))
+            may_send(consensus::Standing::admitted_later, message))
             carry_out(
                 participant_->receive(batch.from.server.replica, message, clock::since_boot()));
     return reception;
 }
 
-// Without a quorum nothing is known to be chosen. The Accept repeats one that was sent before.
 void Replication::send_own_list(Ordinal to) {
     Outbox& outbox = outboxes_[to];
     if (!participant_ || clock::since_boot() < outbox.sends_list_at) return;
     outbox.sends_list_at = clock::since_boot() + own_list_period;
-    if (state() != nullptr)
-        enqueue(to, consensus::Chosen{chosen()});
-    else if (const auto& accepted = participant_->acceptor().accepted)
-        enqueue(to, consensus::Accept{*accepted});
+    if (const auto list = participant_->newest_list()) enqueue(to, *list);
     send(to);
 }
 
@@ -267,7 +260,8 @@ void Replication::note_unlisted_caller(const std::string& address,
                (server_with_id(*state(), server.id) == server && !is_desired(*state(), server.id));
     };
     // The list of keys follows a proposal before that is known to be chosen.
-    const bool list_may_change = participant_->acceptor().accepted->rank != chosen().rank;
+    const consensus::Acceptor& own = participant_->acceptor();
+    const bool list_may_change = own.promised_keys || own.accepted->rank != chosen().rank;
     unlisted_.note(address, !claimed || is_leaving(*claimed) || list_may_change,
                    clock::since_boot());
     if (unlisted_.suspect(clock::since_boot()) == address)

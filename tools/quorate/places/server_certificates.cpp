@@ -6,7 +6,6 @@
 #include "adapters/places/machine/backup_setup.hpp"
 #include "adapters/places/machine/starting_config.hpp"
 #include "adapters/places/server/shared_files.hpp"
-#include "core/consensus/lock_out.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/places/server.hpp"
 #include "tools/quorate/places/server_rollout.hpp"
@@ -58,11 +57,6 @@ class CaDirectory final : public CaStore {
         if (!view.is_confirmed || !view.missing.empty())
             return refusal("no majority of the servers answers; see " + remote_.command("status"));
         const auto untrusted = QUORATE_TRY(ids_of(names, view));
-        if (const auto missing = missing_for_lock_out(untrusted, view); !missing.empty())
-            return refusal(
-                "no answer from server " + servers::names_of_servers(*view.state, missing) +
-                ", which would go on trusting the old keys; start it, or add its name to this "
-                "command and let it join again later");
         if (view.state->desired.size() < untrusted.size() + 3)
             warn("with fewer than 3 servers, the cluster does not serve while one restarts");
         auto begun = servers::begin_lock_out(servers::through_server(layout_), untrusted, rollout);

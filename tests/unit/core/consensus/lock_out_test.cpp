@@ -29,8 +29,9 @@ struct LockingOut : testing::Test {
                 {0, {{"token", ""}}},
                 {OperationId{id}, {}, OperationStage::open, "lock-out", "", Rollout{}}};
     }
+    static KeyList keys_after(const Proposal& accepted) { return *key_list_of({{}, {}, accepted}); }
     Standing standing(std::uint32_t replica, const KeyChain& chain) const {
-        return standing_of(Ordinal{replica}, chain, key_list_of(three));
+        return standing_of(Ordinal{replica}, chain, keys_after(three));
     }
 
     Proposal three = with_servers("abc");
@@ -58,8 +59,8 @@ TEST_F(LockingOut, ARemovedServerVouchesNeitherForItselfNorForAnother) {
 
 TEST_F(LockingOut, ALaterServerActsOnlyAsAReplicaThatIsVacant) {
     const KeyChain later{{{"d"}, 4}, {{"a"}}};
-    EXPECT_TRUE(may_act_as(Ordinal{3}, later, key_list_of(three)));
-    EXPECT_FALSE(may_act_as(Ordinal{1}, later, key_list_of(three)));
+    EXPECT_TRUE(may_act_as(Ordinal{3}, later, keys_after(three)));
+    EXPECT_FALSE(may_act_as(Ordinal{1}, later, keys_after(three)));
 }
 
 TEST_F(LockingOut, OneChangeRefusesTheKeyRemovesTheServerAndBeginsTheRestarts) {
@@ -99,9 +100,9 @@ TEST_F(LockingOut, TheKeyCountsOnlyWhileTheChangeOfAcceptorsNeedsIt) {
         lock_out(lock_out_of({ServerId{2}}), proposal.state);
         proposal.former = proposal.acceptors;
         proposal.acceptors.erase(proposal.acceptors.begin() + 1);
-        const bool during = key_list_of(proposal).keys.contains(Ordinal{1});
+        const bool during = keys_after(proposal).keys.contains(Ordinal{1});
         proposal.former.clear();
-        EXPECT_FALSE(key_list_of(proposal).keys.contains(Ordinal{1}));
+        EXPECT_FALSE(keys_after(proposal).keys.contains(Ordinal{1}));
         return during;
     };
     EXPECT_FALSE(keys_during_change(three));
@@ -114,11 +115,12 @@ TEST_F(LockingOut, EndsTheAdmissionsThatTheListHasForgotten) {
 }
 
 TEST_F(LockingOut, NeedsEveryServerThatStays) {
-    ServerView view;
-    view.state = state;
-    view.taking_part = {Ordinal{0}};
-    EXPECT_EQ(missing_for_lock_out({ServerId{3}}, view), std::vector{Ordinal{1}});
-    EXPECT_TRUE(missing_for_lock_out({ServerId{2}, ServerId{3}}, view).empty());
+    const auto refusal = [&](std::vector<ServerId> untrusted) {
+        const KeyList staying = keys_that_stay(lock_out_of(std::move(untrusted)), {{}, {}, three});
+        return check_all_answer(staying, {three.acceptors[0]}, three).value_or(Refused{}).text;
+    };
+    EXPECT_TRUE(refusal({ServerId{3}}).starts_with("no answer from server b,"));
+    EXPECT_EQ(refusal({ServerId{2}, ServerId{3}}), "");
 }
 
 TEST_F(LockingOut, AMachineThatShowedTheOldTokenIsNotAdmittedAfterwards) {
