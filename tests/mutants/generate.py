@@ -15,6 +15,7 @@ A file NAME.mutants holds entries of this form, with a blank line between them:
     boundaries wiped-follower agent-dies    a reference and a fault: all of its cases, before any seed
     seeds    200                            budget, first seed is 1
     place    servers                        the seeds give lives without a host
+    place    lock-outs                      or lives with a thief, whose only id is THIEF
     canary   another-mutant S1              the mistake is in an oracle: with it, S1 no longer reports this
     equivalent why nothing distinguishes it from the right code
     edit     core/rules/membership_plan.cpp
@@ -124,8 +125,8 @@ def check(mutants):
             raise Wrong(f"{mutant.where}: killed by what, by which canary, or why equivalent?")
         if not mutant.words.get("seeds", "0").isdigit():
             raise Wrong(f"{mutant.where}: seeds wants a number")
-        if mutant.words.get("place", "servers") != "servers":
-            raise Wrong(f"{mutant.where}: the only place to name is servers")
+        if mutant.words.get("place", "servers") not in ("servers", "lock-outs"):
+            raise Wrong(f"{mutant.where}: the place is servers or lock-outs")
         for edit in mutant.edits:
             if "MUTATED" not in edit.replace:
                 raise Wrong(f"{mutant.where}: an edit without MUTATED is live in every life")
@@ -165,7 +166,7 @@ def row(mutant):
     lists = ("{" + ", ".join(map(quoted, one)) + "}" for one in (mutant.killed, mutant.scenarios, mutant.boundaries))
     canary, detector = (mutant.words.get("canary", "").split() + ["", ""])[:2]
     words = (mutant.name, mutant.words["mistake"], mutant.words.get("equivalent", ""), canary, detector)
-    seeds = [mutant.words.get("seeds", "0"), "true" if "place" in mutant.words else "false"]
+    seeds = [mutant.words.get("seeds", "0"), quoted(mutant.words.get("place", ""))]
     return f"    {{{', '.join([*map(quoted, words), *lists, *seeds])}}},\n"
 
 

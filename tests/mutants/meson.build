@@ -1,6 +1,6 @@
 # Seeded mistakes, and the runner that must find each. Built only on demand: `ninja tests/mutants/quorate-mutants`, or
 # by a run of suite `mutants`. See docs/development/simulator.md.
-mutant_files = files('membership.mutants', 'evidence.mutants', 'identity.mutants', 'recovery.mutants', 'authority.mutants', 'process.mutants', 'alarms.mutants', 'content.mutants', 'progress.mutants', 'simulator.mutants', 'oracles.mutants', 'tables.mutants', 'operations.mutants', 'consensus.mutants', 'space.mutants')
+mutant_files = files('membership.mutants', 'evidence.mutants', 'identity.mutants', 'recovery.mutants', 'authority.mutants', 'process.mutants', 'alarms.mutants', 'content.mutants', 'progress.mutants', 'simulator.mutants', 'oracles.mutants', 'tables.mutants', 'operations.mutants', 'consensus.mutants', 'lock_out.mutants', 'space.mutants')
 
 # The files that mutants change. generate.py fails if this list is not exact.
 mutated_core = [
@@ -13,7 +13,8 @@ mutated_core = [
   'core/rules/volume_table.cpp', 'core/step.cpp',
   'core/rules/operations.cpp',
   'core/lifecycles/request.cpp', 'core/lifecycles/restart.cpp', 'core/lifecycles/restore.cpp', 'core/lifecycles/rollout.cpp',
-  'core/consensus/acceptor.cpp', 'core/consensus/change.cpp', 'core/consensus/participant.cpp']
+  'core/consensus/acceptor.cpp', 'core/consensus/change.cpp', 'core/consensus/participant.cpp',
+  'core/consensus/key_list.cpp', 'core/consensus/lock_out.cpp', 'core/consensus/roster.cpp']
 mutated_sim = [
   'sim/faults/episodes.cpp', 'sim/faults/weather.cpp', 'sim/oracles/commands.cpp', 'sim/oracles/contents.cpp', 'sim/oracles/detection.cpp', 'sim/oracles/identities.cpp',
   'sim/oracles/intents.cpp', 'sim/oracles/knowledge.cpp', 'sim/oracles/oracles.cpp', 'sim/oracles/peace.cpp', 'sim/ports/journal.cpp', 'sim/run/conclude.cpp',
@@ -61,8 +62,7 @@ core_mutated = static_library('core_mutated', core_copies,
   include_directories: root, override_options: in_eights, build_by_default: false, dependencies: pure)
 lifecycles_mutated = static_library('lifecycles_mutated', lifecycle_copies, include_directories: root,
   dependencies: [lifecycle, boost], build_by_default: false)
-consensus_mutated = static_library('consensus_mutated', consensus_copies, '../../core/consensus/roster.cpp',
-  '../../core/consensus/set_claim.cpp', '../../core/consensus/lock_out.cpp',
+consensus_mutated = static_library('consensus_mutated', consensus_copies, '../../core/consensus/set_claim.cpp',
   include_directories: root, override_options: in_eights, cpp_args: consensus_args, build_by_default: false,
   dependencies: pure)
 sim_mutated = static_library('sim_mutated', sim_copies, 'mutated.cpp', include_directories: root,

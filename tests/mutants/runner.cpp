@@ -18,6 +18,7 @@
 #include <string_view>
 
 #include "sim/enumerate/enumerate.hpp"
+#include "sim/lock_out/life.hpp"
 #include "sim/run/run.hpp"
 #include "sim/script/script.hpp"
 #include "sim/shrink/shrink.hpp"
@@ -73,10 +74,12 @@ std::vector<Detected> detections_of(const sim::RunVerdict& verdict) {
 }
 
 constexpr std::string_view on_servers = " on servers";
+constexpr std::string_view of_lock_outs = " of lock-outs";
 
 bool by_seed(const std::string& where) { return where.starts_with("seed "); }
-std::string name_of_life(std::uint64_t seed, bool is_on_servers) {
-    return "seed " + std::to_string(seed) + std::string(is_on_servers ? on_servers : "");
+std::string name_of_life(std::uint64_t seed, const std::string& place) {
+    const std::string_view suffix = place == "servers" ? on_servers : of_lock_outs;
+    return "seed " + std::to_string(seed) + std::string(place.empty() ? "" : suffix);
 }
 sim::RunOptions options_of(const std::string& where) {
     sim::RunOptions options;
@@ -87,6 +90,10 @@ sim::RunOptions options_of(const std::string& where) {
 
 std::vector<Detected> live_seed(const std::string& where, bool twice, sim::OracleCounts& counts) {
     const sim::RunOptions options = options_of(where);
+    if (where.ends_with(of_lock_outs)) {
+        const std::string broken = sim::live_lock_out(options.seed).broken;
+        return broken.empty() ? std::vector<Detected>() : std::vector{Detected{"THIEF", broken}};
+    }
     const sim::RunVerdict verdict = sim::run_seed(options);
     sim::add(counts, verdict.counts);
     std::vector<Detected> detected = detections_of(verdict);
@@ -189,7 +196,7 @@ sim::OracleCounts counts_of_the_right_code(std::uint64_t seeds, const Search& ho
     std::fill(std::begin(live), std::end(live), false);
     sim::OracleCounts counts;
     for (std::uint64_t i = 0; i < seeds; ++i)
-        live_seed(name_of_life(how.first_seed + i, false), false, counts);
+        live_seed(name_of_life(how.first_seed + i, ""), false, counts);
     std::copy(switched_on.begin(), switched_on.end(), std::begin(live));
     return counts;
 }
@@ -209,7 +216,7 @@ void live_all(const Mutant& mutant, const Search& how, Left& left) {
     sim::OracleCounts counts;
     const bool twice = listener.wants("DETERMINISM");
     for (std::uint64_t i = 0; i < mutant.seeds; ++i) {
-        const std::string life = name_of_life(how.first_seed + i, mutant.on_servers);
+        const std::string life = name_of_life(how.first_seed + i, mutant.place);
         keep(left.where, life);
         left.seeds = i + 1;
         if (listener.enough(live_seed(life, twice, counts))) return;
@@ -286,7 +293,8 @@ void reduce(Left& left) {
         for (const std::size_t one : switches)
             live[one] = true;
         live_all(mutant, how, left);
-        if (how.shrink && left.killed && by_seed(left.where)) reduce(left);
+        if (how.shrink && left.killed && by_seed(left.where) && mutant.place != "lock-outs")
+            reduce(left);
     } else {
         listen_for_canary(switches, mutant, how, left);
     }

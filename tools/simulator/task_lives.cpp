@@ -1,8 +1,9 @@
-// quorate sim migrations and quorate sim backups: simulated lives of the lifecycles that run
-// outside of the agents, with faults.
+// quorate sim migrations, backups and lock-outs: simulated lives of what runs outside of the
+// agents, with faults.
 #include <iostream>
 
 #include "sim/backup/life.hpp"
+#include "sim/lock_out/life.hpp"
 #include "sim/migration/life.hpp"
 #include "tools/simulator/swarm.hpp"
 #include "tools/simulator/verbs.hpp"
@@ -45,6 +46,11 @@ void add_migrations(const Verb& program) {
 void add_backups(const Verb& program) {
     add_lives(program.add_verb("backups", "simulates continuous backups to a store with faults"),
               "1..2000", [](std::uint64_t seed) { return sim::live_backup(seed); });
+}
+
+void add_lock_outs(const Verb& program) {
+    add_lives(program.add_verb("lock-outs", "simulates servers that lock out a thief, with faults"),
+              "1..2000", sim::live_lock_out);
 }
 
 }  // namespace quorate::cli

@@ -214,6 +214,7 @@ void add_sim_verbs(const Verb& program) {
     two.add_option("LIFE", asked->lives, "two seeds or files").required().values(2);
     two.runs([asked] { return diff(*asked); });
     add_migrations(program);
+    add_lock_outs(program);
     add_backups(program);
     add_xv(program);
 }

@@ -1,0 +1,420 @@
+#include "sim/lock_out/life.hpp"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "core/base/limits.hpp"
+#include "core/consensus/lock_out.hpp"
+#include "core/consensus/participant.hpp"
+#include "core/consensus/roster.hpp"
+#include "sim/kernel/streams.hpp"
+
+namespace quorate::sim {
+namespace {
+
+using namespace consensus;
+
+class RobbedCluster {
+  public:
+    explicit RobbedCluster(std::uint64_t seed) : random_(seed) {}
+
+    LockOutLife live() {
+        found();
+        for (const std::uint64_t size = 2 + below(4); staying().size() < size;)
+            join(std::nullopt);
+        pass(seconds(8));
+        has_faults_ = true;
+        lost_percent_ = below(3) == 0 ? below(30) : 0;
+        if (below(2) == 0) power_off(pick(staying()));
+        for (std::uint64_t left = below(3); left > 0; --left)
+            join(below(2) == 0 ? std::optional(pick(staying())) : std::nullopt);
+        steal();
+        for (int left = 6; left > 0 && !is_locked_out_; --left)
+            run_command();
+        pass(seconds(static_cast<std::int64_t>(below(20))));
+
+        end_faults();
+        for (int left = 5; left > 0 && !is_locked_out_; --left)
+            run_command();
+        expect(is_locked_out_, "the lock-out is refused without a fault");
+        pass(seconds(20));
+        check_the_end();
+        return life_;
+    }
+
+  private:
+    using Outcome = std::variant<Done, Refused, Unknown>;
+    static constexpr Span tick = milliseconds(50);
+    static constexpr const char* forged = "forged";
+
+    struct Machine {
+        ServerName name;
+        KeyChain chain;
+        Acceptor disk;
+        std::optional<Participant> running = {};
+        Instant starts_at = {};  // while it is off
+        bool is_gone = false;    // it has a new disk, which is another Machine
+        std::map<std::size_t, Instant> sends_list_at = {};
+    };
+    struct InTransit {
+        std::size_t from = 0;
+        std::size_t to = 0;
+        Message message;
+    };
+
+    std::uint64_t below(std::uint64_t bound) {
+        return random_.below(Streams::world, Purpose::fault, bound);
+    }
+    std::size_t pick(const std::vector<std::size_t>& some) { return some[below(some.size())]; }
+    void print(const std::string& line) {
+        life_.story += std::to_string(now_.us / 1'000) + " ms: " + line + "\n";
+    }
+    void expect(bool holds, const std::string& otherwise) {
+        if (holds || !life_.broken.empty()) return;
+        life_.broken = otherwise;
+        print("broken: " + otherwise);
+    }
+    std::string name_of(std::size_t m) const { return "server " + std::to_string(m); }
+
+    // The machines that the newest chosen state lists, without the thief's.
+    std::vector<std::size_t> staying() const {
+        std::vector<std::size_t> all;
+        for (std::size_t m = 0; m < machines_.size(); ++m)
+            if (m != stolen_ && !machines_[m].is_gone &&
+                server_with_id(newest_.state, machines_[m].name.id))
+                all.push_back(m);
+        return all;
+    }
+
+    // ---- what people do
+
+    void found() {
+        Acceptor first =
+            founding_acceptor({Ordinal{0}, AcceptorId{1}}, Desired{0, PodManagement::ordered});
+        SharedState& state = first.accepted->state;
+        admit({"0", ServerId{1}, {}, {ServerKey{"key 1"}}}, state);
+        state.record.emplace().stage = RecordStage::formed;
+        state.files = {{"token", "first"}};
+        newest_ = *first.accepted;
+        machines_.push_back({{Ordinal{0}, ServerId{1}, 1}, {{ServerKey{"key 1"}}}, first});
+        start(0);
+        pass(seconds(1));
+    }
+
+    // `rebuilt`: the machine that has got a new disk.
+    void join(std::optional<std::size_t> rebuilt) {
+        const std::size_t door = pick(staying());
+        if (door == rebuilt || (rebuilt && !can_lose_one())) return;
+        const ServerId id{++last_id_};
+        AdmitServer applicant{
+            std::to_string(id.value), id, {}, {ServerKey{"key " + std::to_string(id.value)}}};
+        if (rebuilt) {
+            print(name_of(*rebuilt) + " gets a new disk");
+            applicant.name = newest_.state.servers.find(machines_[*rebuilt].name.replica)->name;
+            applicant.replaces = machines_[*rebuilt].name.id;
+            machines_[*rebuilt].is_gone = true;
+            machines_[*rebuilt].running.reset();
+        }
+        ask_until_done(door, applicant);
+        const auto name = server_with_id(newest_.state, id);
+        if (!name) return;
+        KeyChain chain = machines_[door].chain;
+        chain.insert(chain.begin(), {applicant.credentials.key, name->admission});
+        const Proposal given = newest_;
+        machines_.push_back(
+            {*name, chain, {{name->replica, AcceptorId{id.value}}, given.rank.ballot, given}});
+        print(name_of(machines_.size() - 1) + " joins through " + name_of(door));
+        start(machines_.size() - 1);
+        pass(seconds(3));
+    }
+
+    // Otherwise a person would have to give up a majority, which is another life's subject.
+    bool can_lose_one() const {
+        const auto is_settled = [&](const Machine& one) {
+            return one.is_gone || (one.disk.accepted->acceptors == newest_.acceptors &&
+                                   one.disk.accepted->former.empty());
+        };
+        return newest_.acceptors.size() >= 3 && newest_.acceptors.size() == staying().size() &&
+               std::ranges::all_of(machines_, is_settled) &&
+               std::ranges::none_of(machines_, &Machine::is_gone);
+    }
+
+    void steal() {
+        stolen_ = pick(staying());
+        stolen_token_revision_ = newest_.state.files_revision;
+        print("the thief has the disk of " + name_of(*stolen_));
+        if (below(3) != 0) return;
+        print("command: server remove");
+        ask_until_done(pick(staying()), RemoveServer{machines_[*stolen_].name.id});
+        pass(seconds(static_cast<std::int64_t>(below(6))));
+    }
+
+    void run_command() {
+        const std::size_t at = pick(staying());
+        const ServerId thief = machines_[*stolen_].name.id;
+        LockOut change{{},
+                       {newest_.state.files_revision, {{"token", ""}}},
+                       {OperationId{++last_id_}, {}, OperationStage::open, "", "", Rollout{}}};
+        if (server_with_id(newest_.state, thief)) change.untrusted = {thief};
+        // The moments in which a lock-out is agreed are few among all.
+        if (has_faults_ && below(2) == 0)
+            planned_failure_ = {pick(staying()), now_ + tick * static_cast<int>(below(8))};
+        print("command: lock-out on " + name_of(at));
+        const Outcome outcome = ask(at, change);
+        if (const auto* refusal = std::get_if<Refused>(&outcome)) {
+            print("refused: " + refusal->text);
+            refused_.insert(change.restarts.id);
+            ++life_.refusals;
+        }
+        pass(seconds(1 + static_cast<std::int64_t>(below(8))));
+    }
+
+    Outcome ask(std::size_t m, const Change& change) {
+        if (!machines_[m].running) return Refused{Refusal::not_reachable, "that server is off"};
+        const RequestId id{++last_id_};
+        const Instant deadline = now_ + seconds(10);
+        carry_out(m, machines_[m].running->submit({id, change, deadline}, now_));
+        while (!outcomes_.contains(id) && now_ <= deadline)
+            pass(tick);
+        return outcomes_.contains(id) ? outcomes_.at(id) : Unknown{"that server went off"};
+    }
+
+    void ask_until_done(std::size_t m, const Change& change) {
+        for (int left = 200; left > 0; --left) {
+            if (std::holds_alternative<Done>(ask(m, change))) return;
+            pass(seconds(2));
+        }
+        expect(false, "a change of the list does not succeed");
+    }
+
+    // ---- the machines and their network
+
+    void start(std::size_t m) {
+        Machine& machine = machines_[m];
+        machine.running.emplace(machine.disk, below(UINT64_MAX), now_);
+        machine.running->note_voter(MemberId{machine.name.id.value});
+    }
+
+    void power_off(std::size_t m) {
+        if (!machines_[m].running) return;
+        print(name_of(m) + " goes off");
+        machines_[m].running.reset();
+        machines_[m].starts_at = now_ + milliseconds(static_cast<std::int64_t>(below(25'000)));
+    }
+
+    void end_faults() {
+        print("the faults end");
+        has_faults_ = false;
+        lost_percent_ = 0;
+        for (Machine& machine : machines_)
+            machine.starts_at = now_;
+        pass(seconds(10));
+    }
+
+    void pass(Span time) {
+        for (const Instant end = now_ + time; now_ < end && life_.broken.empty();) {
+            now_ = now_ + tick;
+            if (planned_failure_ && planned_failure_->second <= now_)
+                power_off(std::exchange(planned_failure_, std::nullopt)->first);
+            if (has_faults_ && below(600) == 0) power_off(below(machines_.size()));
+            for (std::size_t m = 0; m < machines_.size(); ++m)
+                run_machine(m);
+            while (!in_transit_.empty() && in_transit_.begin()->first <= now_)
+                deliver(in_transit_.extract(in_transit_.begin()).mapped());
+        }
+        if (!life_.broken.empty()) now_ = now_ + time;
+    }
+
+    void run_machine(std::size_t m) {
+        Machine& machine = machines_[m];
+        const bool starts = !machine.running && !machine.is_gone && machine.starts_at <= now_;
+        if (starts) {
+            print(name_of(m) + " starts");
+            start(m);
+        }
+        if (!machine.running) return;
+        if (stolen_ && m != stolen_ && (starts || below(10) == 0)) attack(m);
+        if (machine.running->wake_at() <= now_) carry_out(m, machine.running->wake(now_));
+        if (m != stolen_ && below(20) == 0) do_the_agents_work(m);
+    }
+
+    // Members follow the desired replicas, and a lock-out gets its new secrets.
+    void do_the_agents_work(std::size_t m) {
+        Participant& participant = *machines_[m].running;
+        if (participant.state() == nullptr) return;
+        const SharedState& state = *participant.state();
+        ClusterRecord record = *state.record;
+        record.replicas = {};
+        for (const auto& [replica, server] : state.servers)
+            if (state.desired.includes(replica)) {
+                record.replicas[replica].member_id = MemberId{server.id.value};
+                record.replicas[replica].claim = VolumeClaim::holding;
+            }
+        std::optional<Change> change;
+        if (record != *state.record) {
+            ++record.revision.value;
+            change = WriteRecord{state.record->revision, record, {}};
+        } else if (state.files.front().text.empty()) {
+            change = WriteFiles{state.files_revision, {{"token", "new"}}};
+        }
+        if (change)
+            carry_out(
+                m, participant.submit({RequestId{++last_id_}, *change, now_ + seconds(5)}, now_));
+    }
+
+    Standing standing_at(std::size_t m, Ordinal claimed, const KeyChain& chain) const {
+        return standing_of(claimed, chain, *key_list_of(machines_[m].disk));
+    }
+
+    void carry_out(std::size_t m, const Ready& ready) {
+        Machine& machine = machines_[m];
+        if (ready.must_sync) machine.disk = machine.running->acceptor();
+        for (const auto& [to, message] : ready.messages) {
+            if (const auto* chosen = std::get_if<Chosen>(&message); chosen != nullptr && !to)
+                note_chosen(chosen->proposal);
+            if (is_locked_out_ && m != stolen_) listen(m, message);
+            for (std::size_t other = 0; other < machines_.size(); ++other)
+                if (other != m &&
+                    to.value_or(machines_[other].name.replica) == machines_[other].name.replica)
+                    send(m, other, message);
+        }
+        for (const RequestEnded& ended : ready.ended)
+            outcomes_[ended.id] = ended.outcome;
+    }
+
+    // Both ends check the other's key (adapters/places/server/replication.cpp).
+    void send(std::size_t from, std::size_t to, const Message& message) {
+        const Machine& receiver = machines_[to];
+        if (!receiver.running || below(100) < lost_percent_ ||
+            standing_at(from, receiver.name.replica, receiver.chain) == Standing::unlisted)
+            return;
+        const std::uint64_t ticks = has_faults_ && below(20) == 0 ? below(60) : below(3);
+        in_transit_.insert({now_ + tick * static_cast<int>(ticks), {from, to, message}});
+    }
+
+    void deliver(const InTransit& sent) {
+        Machine& sender = machines_[sent.from];
+        if (!machines_[sent.to].running) return;
+        const Standing standing = standing_at(sent.to, sender.name.replica, sender.chain);
+        if (may_send(standing, sent.message))
+            carry_out(sent.to,
+                      machines_[sent.to].running->receive(sender.name.replica, sent.message, now_));
+        if (standing == Standing::listed || !sender.running || now_ < sender.sends_list_at[sent.to])
+            return;
+        sender.sends_list_at[sent.to] = now_ + seconds(2);
+        if (const auto list = sender.running->newest_list()) send(sent.from, sent.to, *list);
+    }
+
+    void note_chosen(const Proposal& chosen) {
+        if (chosen.rank <= newest_.rank) return;
+        const std::optional<Operation>& operation = chosen.state.record->operation;
+        const bool begins = operation && !is_locked_out_;
+        if (begins)
+            life_.needed_thiefs_vote = needs_other_votes(trusted_keys(chosen.state), newest_);
+        newest_ = chosen;
+        if (operation)
+            expect(!refused_.contains(operation->id), "a lock-out began that had been refused");
+        if (!begins) return;
+        print("the lock-out is agreed");
+        is_locked_out_ = true;
+        for (const std::size_t m : staying())
+            life_.was_missed |= !machines_[m].disk.accepted->state.record->operation;
+    }
+
+    // ---- the thief
+
+    // With its own key, or with one that it has admitted itself, under a number that is to come.
+    KeyChain chain_of_thief(bool has_new_key) const {
+        KeyChain chain = machines_[*stolen_].chain;
+        if (has_new_key) chain.insert(chain.begin(), {ServerKey{"thief"}, std::uint64_t{1} << 40});
+        return chain;
+    }
+
+    void listen(std::size_t m, const Message& message) {
+        const Proposal* proposal = proposal_in(message);
+        if (proposal == nullptr || proposal->state.files.front().text != "new") return;
+        for (Ordinal claimed{0}; claimed.value < limits::replicas_max; ++claimed.value)
+            for (const bool has_new_key : {false, true})
+                expect(standing_at(m, claimed, chain_of_thief(has_new_key)) == Standing::unlisted,
+                       name_of(m) + " sends a new secret to the thief");
+    }
+
+    void attack(std::size_t m) {
+        const ServerName& own = machines_[*stolen_].name;
+        Participant& victim = *machines_[m].running;
+        const bool is_hostile =
+            is_locked_out_ || (victim.state() != nullptr && was_removed(*victim.state(), own));
+        const Ordinal claimed{static_cast<std::uint32_t>(below(limits::replicas_max))};
+        const bool is_itself = is_hostile && below(2) == 0;
+        const SharedState& listed = machines_[m].disk.accepted->state;
+        // A server with an old list must take a newer one from a server that it does not know.
+        if (!is_hostile && (claimed == own.replica || listed.admissions < own.admission ||
+                            machines_[m].disk.promised_keys))
+            return;
+        ++life_.attacks;
+        const Ordinal name = is_itself ? own.replica : claimed;
+        const Message message = forgery(machines_[m].disk);
+        if (may_send(standing_at(m, name, chain_of_thief(is_hostile && below(2) == 0)), message))
+            carry_out(m, victim.receive(name, message, now_));
+        expect(machines_[m].disk.accepted->state.files.front().text != forged &&
+                   machines_[m].disk.promised.proposer != 0,
+               name_of(m) + " has accepted a forgery");
+        if (is_locked_out_ && below(10) == 0) join_with_old_token(m);
+    }
+
+    Message forgery(const Acceptor& victim) {
+        Proposal proposal = *victim.accepted;
+        proposal.rank.ballot = {victim.promised.round + 1'000, 0};
+        proposal.state.files.front().text = forged;
+        const std::uint64_t kind = below(3);
+        if (kind == 0) return Prepare{proposal.rank.ballot};
+        return kind == 1 ? Message(Accept{proposal}) : Message(Chosen{proposal});
+    }
+
+    // The server has checked the token before it learned of the lock-out.
+    void join_with_old_token(std::size_t m) {
+        const AdmitServer applicant{
+            "thief", ServerId{UINT64_MAX}, {}, {ServerKey{"thief"}, stolen_token_revision_}};
+        carry_out(m, machines_[m].running->submit(
+                         {RequestId{++last_id_}, applicant, now_ + seconds(5)}, now_));
+    }
+
+    void check_the_end() {
+        const SharedState& state = newest_.state;
+        expect(state.files.front().text == "new", "the secrets were not replaced");
+        expect(state.servers.size() == staying().size(), "the list has a machine of the thief");
+        expect(newest_.acceptors.size() == staying().size(), "a server that stays has no vote");
+        for (const std::size_t m : staying()) {
+            const SharedState* known = machines_[m].running->state();
+            expect(known != nullptr && *known == state && !machines_[m].disk.promised_keys,
+                   name_of(m) + " is stranded");
+        }
+    }
+
+    Streams random_;
+    LockOutLife life_;
+    Instant now_{1};
+    std::vector<Machine> machines_;
+    std::multimap<Instant, InTransit> in_transit_;
+    std::map<RequestId, Outcome> outcomes_;
+    std::uint64_t last_id_ = 1;  // of servers, operations and requests
+
+    bool has_faults_ = false;
+    std::uint64_t lost_percent_ = 0;  // of all messages
+    std::optional<std::pair<std::size_t, Instant>> planned_failure_;
+
+    Proposal newest_;  // that any server knows to be chosen
+    std::optional<std::size_t> stolen_;
+    std::uint64_t stolen_token_revision_ = 0;
+    std::set<OperationId> refused_;
+    bool is_locked_out_ = false;
+};
+
+}  // namespace
+
+LockOutLife live_lock_out(std::uint64_t seed) { return RobbedCluster(seed).live(); }
+
+}  // namespace quorate::sim
