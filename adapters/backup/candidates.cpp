@@ -143,6 +143,12 @@ std::string describe(const Undecided& undecided, store::ObjectStore& store, cons
             const bool has_fork = std::ranges::any_of(undecided.candidates, [&](std::size_t one) {
                 return !listed.snapshots[one].ancestry.empty();
             });
+            const bool has_new_key = std::ranges::any_of(undecided.candidates, [&](auto one) {
+                return !listed.snapshots[one].replaced_keys.empty();
+            });
+            if (has_new_key && request.signers.empty())
+                return "has backups of several clusters or keys, as after a lock-out: " + all +
+                       "; add --signed-by with the key that quorate status has shown last";
             return "has backups of several clusters: " + all + choose +
                    (has_fork ? ". A cluster that was restored includes the past before that" : "");
         }
@@ -160,6 +166,20 @@ std::string describe(const Undecided& undecided, store::ObjectStore& store, cons
                    "is yours, add --signed-by " +
                    key + "; otherwise a stranger writes to the store: add --timeline " +
                    timeline_text(trusted.origin.etcd_cluster) + " to ignore it";
+        }
+        case Undecided::Why::replaced_key:
+            return "has " + listed.snapshots[undecided.candidates.front()].name +
+                   ", but a lock-out has replaced the key that signed it, and the new key has not "
+                   "endorsed it, so it may be a forgery; choose another snapshot, and give only "
+                   "the newest key with --signed-by";
+        case Undecided::Why::other_successor: {
+            const std::string& key = listed.snapshots[undecided.candidates.back()].signer;
+            const Manifest& chosen = listed.snapshots[undecided.candidates.front()];
+            return "has backups which say that a lock-out has replaced the key of --signed-by; "
+                   "if " +
+                   key + " is yours, give that key instead. To use " + chosen.name +
+                   " although a thief may have signed it, add --timeline " +
+                   timeline_text(chosen.origin.etcd_cluster);
         }
     }
     return all;

@@ -95,6 +95,7 @@ Json json_of(const Manifest& manifest) {
         json["behind"] = {{"epoch", manifest.behind.epoch.value},
                           {"revision", manifest.behind.revision.value}};
     if (!manifest.identity_sha256.empty()) json["identity_sha256"] = manifest.identity_sha256;
+    if (!manifest.replaced_keys.empty()) json["replaced_keys"] = manifest.replaced_keys;
     if (!manifest.signer.empty()) {
         json["signer"] = manifest.signer;
         json[own_signature] = manifest.signature;
@@ -153,6 +154,7 @@ std::string to_json(const Manifest& manifest) {
 Result<void> sign(Manifest& manifest, const pki::SigningKey& key) {
     if (key.pem.empty()) return {};
     manifest.signer = key.public_key;
+    manifest.replaced_keys = key.replaced_keys;
     const auto signature = QUORATE_TRY(pki::sign(key, signed_part_of(json_of(manifest))));
     manifest.signature = to_base64(signature);
     return {};
@@ -174,6 +176,10 @@ Result<Manifest> parse_manifest(const std::string& text, const std::string& wher
         if (!is_plausible(manifest)) return refused("is a damaged manifest", where);
         manifest.signer = signer;
         manifest.signature = signer.empty() ? "" : signature;
+        if (!signer.empty())
+            manifest.replaced_keys = json.value("replaced_keys", std::vector<std::string>());
+        if (!std::ranges::all_of(manifest.replaced_keys, pki::is_public_signing_key))
+            return refused("is a damaged manifest", where);
         return manifest;
     } catch (const Json::exception& error) {
         return refused(std::string("is a damaged manifest: ") + error.what(), where);

@@ -39,8 +39,12 @@ Result<void> read_signed(store::ObjectStore& store, const Packed& packed, const 
     const std::string_view frame = std::string_view(whole).substr(body.size());
     Sha256 hash;
     hash.add(body);
+    const std::string sha256 = hex_of(hash.finish());
+    if (!packed.sha256.empty() && sha256 != packed.sha256)
+        return refused("is damaged or forged: it has changed since the new key endorsed it",
+                       packed.object);
     if (!frame.starts_with(signature_frame) ||
-        !pki::is_signed_by(packed.signer, signed_part_of(packed.object, hex_of(hash.finish())),
+        !pki::is_signed_by(packed.signer, signed_part_of(packed.object, sha256),
                            frame.substr(signature_frame.size())))
         return refused("is damaged or forged: it lacks the signature of its snapshot's key",
                        packed.object);
@@ -51,8 +55,8 @@ Result<void> read_stored(store::ObjectStore& store, const Packed& packed, const 
     return packed.signer.empty() ? read_bounded(store, packed, to) : read_signed(store, packed, to);
 }
 
-Result<void> check_sha256(const Packed& packed, Sha256& hash) {
-    if (packed.sha256.empty() || hex_of(hash.finish()) == packed.sha256) return {};
+Result<void> check_sha256(const Packed& packed, const std::string& found) {
+    if (packed.sha256.empty() || found == packed.sha256) return {};
     return refused("is damaged: its SHA-256 does not match the manifest", packed.object);
 }
 
@@ -97,14 +101,16 @@ Result<Stored> put_packed(store::ObjectStore& store, const std::string& name,
     return stored;
 }
 
-Result<void> verify_packed(store::ObjectStore& store, const Packed& packed) {
+Result<std::string> verify_packed(store::ObjectStore& store, const Packed& packed) {
     Sha256 hash;
     const store::Sink take = [&](std::string_view bytes) {
-        if (!packed.sha256.empty()) hash.add(bytes);
+        hash.add(bytes);
         return Result<void>();
     };
     QUORATE_TRY(read_stored(store, packed, take));
-    return check_sha256(packed, hash);
+    std::string sha256 = hex_of(hash.finish());
+    QUORATE_TRY(check_sha256(packed, sha256));
+    return sha256;
 }
 
 Result<void> read_packed(store::ObjectStore& store, const Packed& packed,
@@ -146,7 +152,7 @@ Result<void> read_packed(store::ObjectStore& store, const Packed& packed,
     };
     if (!read)
         return read.error().where == "zstd" ? damaged(read.error()) : explained(read.error());
-    QUORATE_TRY(check_sha256(packed, hash));
+    QUORATE_TRY(check_sha256(packed, hex_of(hash.finish())));
     if (age)
         if (auto whole = age->finish(); !whole) return explained(whole.error());
     if (auto whole = unpacker.finish(); !whole) return damaged(whole.error());

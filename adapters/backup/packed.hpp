@@ -38,8 +38,9 @@ struct Packed {
     // is held in memory, because nothing is unpacked before the signature holds.
     std::string signer = {};
 };
-// Checks its SHA-256 and its signature, and unpacks nothing. Refused: it is damaged or forged.
-Result<void> verify_packed(store::ObjectStore& store, const Packed& packed);
+// Checks its SHA-256 and its signature, and unpacks nothing. Returns that SHA-256, which leaves the
+// signature out. Refused: it is damaged or forged.
+Result<std::string> verify_packed(store::ObjectStore& store, const Packed& packed);
 // Refused: it is damaged, forged or too large, or it is encrypted and the key does not fit.
 Result<void> read_packed(store::ObjectStore& store, const Packed& packed,
                          const std::filesystem::path& private_key, const store::Sink& to);

@@ -9,6 +9,7 @@
 #include "adapters/base/warn.hpp"
 #include "adapters/base/wording.hpp"
 #include "adapters/clock/clock.hpp"
+#include "core/rules/backup/signers.hpp"
 
 namespace quorate::backup {
 namespace {
@@ -104,7 +105,7 @@ Result<void> delete_surplus(store::ObjectStore& store, const Listed& listed, con
 
 Result<void> tidy_after(const Manifest& taken, store::ObjectStore& store,
                         const std::optional<Retention>& keep, const Warn& warn) {
-    const auto listed = list_snapshots(store);
+    const auto listed = list_snapshots(store, trusted_signers({}, {.signer = taken.signer}));
     // Credentials that may only write are enough for a snapshot.
     if (!listed) return keep ? Result<void>(tl::unexpected(listed.error())) : Result<void>();
     const auto own = std::ranges::find(listed->snapshots, taken.name, &Manifest::name);

@@ -5,6 +5,7 @@
 #include <memory>
 #include <utility>
 
+#include "adapters/backup/endorsement.hpp"
 #include "adapters/backup/manifest.hpp"
 #include "adapters/backup/packed.hpp"
 #include "adapters/backup/tail.hpp"
@@ -20,6 +21,7 @@
 #include "adapters/revisions/running_db.hpp"
 #include "core/facts/sizes.hpp"
 #include "core/rules/backup/choice.hpp"
+#include "core/rules/backup/signers.hpp"
 
 namespace quorate::backup {
 namespace {
@@ -86,8 +88,8 @@ std::string digest_of_identity(const std::string& text) {
 }
 
 Packed packed_identity(const Manifest& manifest) {
-    return {identity_object(manifest), true,           "", small_file_max,
-            2 * small_file_max,        manifest.signer};
+    return {identity_object(manifest), true, "", small_file_max, 2 * small_file_max,
+            manifest.written_by()};
 }
 
 Result<void> put_identity(store::ObjectStore& store, const Manifest& manifest,
@@ -145,7 +147,8 @@ bool belongs_to(std::string_view object, const std::string& snapshot) {
     const std::string_view rest = object.substr(snapshot.size());
     return rest == data_suffix || rest == encrypted_suffix || rest == manifest_suffix ||
            rest == identity_suffix || rest.ends_with(drill_suffix) ||
-           rest.ends_with(users_suffix) || piece_of(std::string(object), snapshot);
+           rest.ends_with(users_suffix) || rest.ends_with(endorsement_suffix) ||
+           piece_of(std::string(object), snapshot);
 }
 
 bool is_unfinished(const std::string& object, const std::vector<store::Object>& all) {
@@ -157,7 +160,7 @@ bool is_unfinished(const std::string& object, const std::vector<store::Object>& 
 // What the store holds before a snapshot is begun. A key that may only write is enough for a
 // snapshot; then nothing is known.
 Result<std::vector<StoredBackup>> survey(store::ObjectStore& store, const Protection& protection) {
-    const auto listed = list_snapshots(store);
+    auto listed = list_snapshots(store);
     if (!listed && listed.error().kind != FailureKind::refused)
         return tl::unexpected(listed.error());
     if (!listed) return std::vector<StoredBackup>();
@@ -168,6 +171,15 @@ Result<std::vector<StoredBackup>> survey(store::ObjectStore& store, const Protec
             "holds encrypted snapshots, and this one would not be; give the public key with "
             "--encrypt-to (the setting backup_encrypt_to), or --encrypt-to none",
             "the store");
+    const pki::SigningKey& key = protection.signing_key;
+    if (const auto former = key_to_endorse(key.public_key, key.replaced_keys,
+                                           clock::wall() - key.made_at, stored_backups(*listed))) {
+        QUORATE_TRY(apply_endorsements(store, {*former}, *listed));
+        QUORATE_TRY(endorse(store, *listed, *former, key));
+        listed = QUORATE_TRY(list_snapshots(store));
+    }
+    if (!key.replaced_keys.empty())
+        QUORATE_TRY(apply_endorsements(store, {key.public_key}, *listed));
     return stored_backups(*listed);
 }
 
@@ -298,7 +310,7 @@ BackupOwner owner_of(const Origin& origin, const std::string& signer) {
 bool can_continue(const Manifest& snapshot, const Origin& origin, const Protection& protection) {
     BackupOwner writer = owner_of(origin, protection.signing_key.public_key);
     if (origin.epoch == Epoch{}) writer.name = snapshot.origin.name;  // any member's URL
-    return owner_of(snapshot.origin, snapshot.signer) == writer &&
+    return owner_of(snapshot.origin, snapshot.written_by()) == writer &&
            snapshot.encrypted == !protection.recipients.empty() &&
            snapshot.identity_sha256 == digest_of_identity(protection.identity);
 }
@@ -330,14 +342,18 @@ std::vector<StoredBackup> stored_backups(const Listed& listed) {
                        .keys = one.content.keys,
                        .behind = one.behind,
                        .proven = one.proof.has_value(),
-                       .drilled = drilled_at(listed.objects, one.name) != Instant{}});
+                       .drilled = drilled_at(listed.objects, one.name) != Instant{},
+                       .replaced_keys = one.replaced_keys});
+        for (Fork& fork : all.back().ancestry)
+            if (std::ranges::count(one.replaced_keys, fork.parent.signer) > 0)
+                fork.parent.signer = one.signer;
         for (const Piece& piece : pieces_of(listed.objects, one))
             all.back().changes.push_back({piece.last, piece.complete_at});
     }
     return all;
 }
 
-Result<Listed> list_snapshots(store::ObjectStore& store) {
+Result<Listed> list_snapshots(store::ObjectStore& store, const std::vector<std::string>& trusted) {
     auto objects = QUORATE_TRY(store.objects());
     Listed listed;
     listed.objects = std::move(objects);
@@ -361,6 +377,7 @@ Result<Listed> list_snapshots(store::ObjectStore& store) {
         else
             listed.damaged.push_back(manifest.error());
     }
+    if (!trusted.empty()) QUORATE_TRY(apply_endorsements(store, trusted, listed));
     return listed;
 }
 
@@ -382,8 +399,9 @@ Result<std::string> fetch_identity_text(store::ObjectStore& store, const Manifes
 Result<void> verify_stored(store::ObjectStore& store, const Manifest& snapshot) {
     if (!snapshot.identity_sha256.empty())
         QUORATE_TRY(verify_packed(store, packed_identity(snapshot)));
-    return verify_packed(
-        store, {data_object(snapshot), snapshot.encrypted, snapshot.sha256, 0, snapshot.size});
+    QUORATE_TRY(verify_packed(
+        store, {data_object(snapshot), snapshot.encrypted, snapshot.sha256, 0, snapshot.size}));
+    return {};
 }
 
 Result<void> fetch_snapshot(store::ObjectStore& store, const Manifest& snapshot, const fs::path& to,

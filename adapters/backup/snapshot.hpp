@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -50,6 +51,12 @@ struct Proof {
     Revision compacted;  // the other number that a comparison needs; -1: never compacted
 };
 
+// What a new key has said of a snapshot that an earlier key has signed (endorsement.hpp).
+struct Endorsement {
+    std::string written_by;                     // the public key that has signed the objects
+    std::map<std::string, std::string> pieces;  // the SHA-256 of each object of its changes, in hex
+};
+
 struct Manifest {
     std::string name;  // time, revision and timeline: 20261221T224956.153Z-r5123-7c1f09aa
     Instant taken_at;  // since the Unix epoch
@@ -65,6 +72,11 @@ struct Manifest {
     std::string signer = {};           // its public key; empty: it is not signed
     std::string signature = {};        // in base64
     std::string identity_sha256 = {};  // of Protection::identity, in hex; empty: it has none
+    std::vector<std::string> replaced_keys = {};  // as in StoredBackup
+    // Not stored in the manifest. With it, `signer` is the key that has endorsed the snapshot.
+    std::optional<Endorsement> endorsement = {};
+
+    const std::string& written_by() const { return endorsement ? endorsement->written_by : signer; }
 };
 
 BackupOwner owner_of(const Origin& origin, const std::string& signer);
@@ -108,8 +120,10 @@ struct Listed {
     std::vector<std::string> unfinished;
     std::vector<store::Object> objects;  // everything in the store, sorted by name
 };
-// Lists the store once and reads each manifest.
-Result<Listed> list_snapshots(store::ObjectStore& store);
+// Lists the store once and reads each manifest. `trusted`: the public keys whose endorsements
+// count.
+Result<Listed> list_snapshots(store::ObjectStore& store,
+                              const std::vector<std::string>& trusted = {});
 
 // What the rules of the core read: one for each of `listed.snapshots`, in the same order.
 std::vector<StoredBackup> stored_backups(const Listed& listed);

@@ -301,7 +301,12 @@ std::vector<Piece> pieces_of(const std::vector<store::Object>& objects, const Ma
     for (const store::Object& object : objects_of(snapshot.name, objects))
         if (auto piece = piece_of(object.name, snapshot.name);
             piece && piece->encrypted == snapshot.encrypted) {
-            piece->signer = snapshot.signer;
+            piece->signer = snapshot.written_by();
+            if (snapshot.endorsement) {
+                const auto endorsed = snapshot.endorsement->pieces.find(object.name);
+                if (endorsed == snapshot.endorsement->pieces.end()) continue;
+                piece->sha256 = endorsed->second;
+            }
             all.push_back(std::move(*piece));
         }
     std::sort(all.begin(), all.end(), [](const Piece& a, const Piece& b) {
@@ -318,8 +323,9 @@ std::vector<Piece> pieces_of(const std::vector<store::Object>& objects, const Ma
     return row;
 }
 
-Result<void> verify_stored(store::ObjectStore& store, const Piece& piece) {
-    return verify_packed(store, {piece.object, piece.encrypted, "", 0, piece_max, piece.signer});
+Result<std::string> verify_stored(store::ObjectStore& store, const Piece& piece) {
+    return verify_packed(store,
+                         {piece.object, piece.encrypted, piece.sha256, 0, piece_max, piece.signer});
 }
 
 Result<void> read_piece(store::ObjectStore& store, const Piece& piece, const fs::path& private_key,
@@ -340,9 +346,9 @@ Result<void> read_piece(store::ObjectStore& store, const Piece& piece, const fs:
                            change.record = std::move(text);
                            see(change);
                        });
-    auto read =
-        read_packed(store, {piece.object, piece.encrypted, "", piece_max, piece_max, piece.signer},
-                    private_key, [&](std::string_view bytes) { return reader.take(bytes); });
+    auto read = read_packed(
+        store, {piece.object, piece.encrypted, piece.sha256, piece_max, piece_max, piece.signer},
+        private_key, [&](std::string_view bytes) { return reader.take(bytes); });
     return read ? reader.finish() : read;
 }
 

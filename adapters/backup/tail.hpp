@@ -27,6 +27,7 @@ struct Piece {
     Instant complete_at;  // all changes up to then are in this piece and those before it
     bool encrypted = false;
     std::string signer = {};  // of its snapshot, which must have signed it too; empty: none
+    std::string sha256 = {};  // as endorsed, in hex; empty: its snapshot is not endorsed
 };
 
 // Several may write at once: equal pieces do no harm. `changes`: not empty. Returns the size in the
@@ -49,8 +50,9 @@ Result<void> read_piece(store::ObjectStore& store, const Piece& piece,
                         const std::function<void(const etcd::Change&)>& see,
                         revisions::LeaseTimes& leases);
 
-// Reads it and checks its signature; needs no private key. Refused: it is damaged or forged.
-Result<void> verify_stored(store::ObjectStore& store, const Piece& piece);
+// Reads it and checks its signature; needs no private key. Returns its SHA-256, in hex. Refused: it
+// is damaged or forged.
+Result<std::string> verify_stored(store::ObjectStore& store, const Piece& piece);
 
 // A moment to go back to; at most one of these. None: the newest.
 struct Moment {

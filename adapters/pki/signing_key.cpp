@@ -3,16 +3,21 @@
 #include <array>
 #include <charconv>
 #include <optional>
+#include <sstream>
 #include <utility>
 
 #include "adapters/base/files.hpp"
 #include "adapters/base/sha256.hpp"
+#include "adapters/base/utc_stamp.hpp"
 #include "adapters/pki/x509.hpp"
 
 namespace quorate::pki {
 namespace {
 
 constexpr std::string_view public_key_prefix = "ed25519:";
+constexpr std::string_view replaces_label = "replaces:";
+constexpr std::string_view made_label = "made:";
+constexpr std::size_t replaced_keys_max = 32;  // each manifest names them
 using RawPublicKey = std::array<unsigned char, 32>;
 using SigningContext = std::unique_ptr<EVP_MD_CTX, Freed<EVP_MD_CTX, EVP_MD_CTX_free>>;
 
@@ -41,6 +46,20 @@ Result<SigningKey> new_signing_key() {
     return parse_signing_key(std::move(pem), signing_key_file);
 }
 
+// Readers of PEM pass over text before the key (RFC 7468, section 2).
+Result<SigningKey> next_signing_key(const std::string& former_pem, Instant wall) {
+    const SigningKey key = QUORATE_TRY(new_signing_key());
+    const auto former = parse_signing_key(former_pem, signing_key_file);
+    if (!former) return key;
+    std::vector<std::string> replaced = former->replaced_keys;
+    replaced.insert(replaced.begin(), former->public_key);
+    replaced.resize(std::min(replaced.size(), replaced_keys_max));
+    std::string text = std::string(made_label) + " " + utc_stamp_ms(wall) + "\n";
+    for (const std::string& one : replaced)
+        text += std::string(replaces_label) + " " + one + "\n";
+    return parse_signing_key(text + key.pem, signing_key_file);
+}
+
 Result<SigningKey> parse_signing_key(std::string pem, const std::string& where) {
     const Key key = key_in(pem);
     RawPublicKey raw{};
@@ -51,8 +70,15 @@ Result<SigningKey> parse_signing_key(std::string pem, const std::string& where) 
             "is not an Ed25519 private key in PEM; put the key back, or create another one with "
             "openssl genpkey -algorithm ed25519",
             where);
-    return SigningKey{std::move(pem), std::string(public_key_prefix) +
+    SigningKey parsed{std::move(pem), std::string(public_key_prefix) +
                                           hex_of({reinterpret_cast<char*>(raw.data()), size})};
+    std::istringstream words(parsed.pem.substr(0, parsed.pem.find("-----")));
+    for (std::string label, value; words >> label >> value;) {
+        if (label == made_label) parsed.made_at = parse_utc(value).value_or(Instant{});
+        if (label == replaces_label && is_public_signing_key(value))
+            parsed.replaced_keys.push_back(value);
+    }
+    return parsed;
 }
 
 Result<SigningKey> read_signing_key(const std::filesystem::path& file) {

@@ -6,8 +6,10 @@
 #include <filesystem>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "adapters/base/result.hpp"
+#include "core/base/instant.hpp"
 
 namespace quorate::pki {
 
@@ -18,9 +20,14 @@ inline constexpr std::size_t signature_size = 64;  // in bytes
 struct SigningKey {
     std::string pem = {};         // the private key; empty: there is none, and nothing is signed
     std::string public_key = {};  // "ed25519:" and 64 hexadecimal digits
+    // Of a key that a lock-out has made. Both are lines before the key in `pem`.
+    std::vector<std::string> replaced_keys = {};  // public ones, the newest first
+    Instant made_at = {};                         // since the Unix epoch
 };
 
 Result<SigningKey> new_signing_key();
+// The key that replaces the one in `former_pem`, which may be empty or damaged.
+Result<SigningKey> next_signing_key(const std::string& former_pem, Instant wall);
 // Refused: the text is not such a key. `where`: for errors.
 Result<SigningKey> parse_signing_key(std::string pem, const std::string& where);
 // Empty when there is no such file. Refused: it holds something else.

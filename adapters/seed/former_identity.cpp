@@ -10,7 +10,7 @@ namespace quorate::agent {
 Result<std::optional<FormerIdentity>> fetch_identity(const RestoreSource& source) {
     if (is_a_file(source)) return std::nullopt;
     const auto store = QUORATE_TRY(store::open_store(source.place));
-    const backup::Listed listed = QUORATE_TRY(backup::list_snapshots(*store));
+    const backup::Listed listed = QUORATE_TRY(list_for(*store, source));
     backup::Listed holding = listed;
     std::erase_if(holding.snapshots,
                   [](const backup::Manifest& one) { return one.identity_sha256.empty(); });

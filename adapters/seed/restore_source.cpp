@@ -22,6 +22,7 @@
 #include "adapters/revisions/trailer.hpp"
 #include "adapters/seed/backup_file.hpp"
 #include "adapters/seed/consent.hpp"
+#include "core/rules/backup/signers.hpp"
 
 namespace quorate::agent {
 namespace {
@@ -250,6 +251,11 @@ Result<std::vector<std::string>> signers_of(const RestoreSource& source) {
     return keys;
 }
 
+Result<backup::Listed> list_for(store::ObjectStore& store, const RestoreSource& source) {
+    const auto given = QUORATE_TRY(signers_of(source));
+    return backup::list_snapshots(store, trusted_signers(given, source.asker));
+}
+
 Result<backup::Moment> moment_of(const MomentArguments& arguments) {
     backup::Moment moment;
     if (arguments.revision) {
@@ -353,7 +359,7 @@ Result<void> check_is_chosen(const RestoreSource& source, const backup::CommandF
     const auto signers = signers_of(source);
     if (file_of(source) || !signers) return {};
     const auto store = store::open_store(source.place);
-    const auto listed = store ? backup::list_snapshots(**store) : tl::unexpected(store.error());
+    const auto listed = store ? list_for(**store, source) : tl::unexpected(store.error());
     if (!listed) return {};
     const BackupRequest request{source.asker, source.cluster, source.timeline, *signers,
                                 source.name};
@@ -378,7 +384,7 @@ Result<Fetched> fetch_source(const RestoreSource& source, const fs::path& to, co
     }
     auto store = store_with_spool(source);
     if (!store) return tl::unexpected(store.error());
-    const auto listed = backup::list_snapshots(**store);
+    const auto listed = list_for(**store, source);
     if (!listed) return tl::unexpected(listed.error());
     if (has_deltas(*listed)) return fetch_deltas(**store, source, to, warn);
     for (const Failure& one : listed->damaged)
@@ -414,7 +420,7 @@ Result<Bytes> check_source(const RestoreSource& source, const Warn& warn) {
         return refused("no such file or directory", source.place);
     auto store = store_with_spool(source);
     if (!store) return tl::unexpected(store.error());
-    const auto listed = backup::list_snapshots(**store);
+    const auto listed = list_for(**store, source);
     if (!listed) return tl::unexpected(listed.error());
     if (has_deltas(*listed)) {
         const Scratch plain(scratch_path(workplace_of(source), "check"));

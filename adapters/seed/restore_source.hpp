@@ -63,6 +63,9 @@ struct MomentArguments {
 // Refused: a value is empty or not possible, such as a time in the future.
 Result<backup::Moment> moment_of(const MomentArguments& arguments);
 
+// The store's snapshots, with the endorsements of the keys that `source` trusts.
+Result<backup::Listed> list_for(store::ObjectStore& store, const RestoreSource& source);
+
 // The public keys of `source.signers`. Refused: one is neither a key nor a file with some.
 Result<std::vector<std::string>> signers_of(const RestoreSource& source);
 

@@ -281,6 +281,39 @@ TEST_F(RightBackup, IsNotOneThatAStrangerAdded) {
     EXPECT_EQ(planned({"--signed-by", public_key()})["keys"], 3);
 }
 
+TEST_F(LongRightBackup, OutlastsALockOutWithoutTheThiefsSnapshots) {
+    ASSERT_EQ(cluster.command({"backup", "enable", store, "--keep", "last=1"}).status, 0);
+    put_keys(cluster, 0, 2);
+    const nlohmann::json before = snapshot(cluster);
+    put_keys(cluster, 2, 3);
+    await_backup();
+    const auto stolen = pki::read_signing_key(cluster.layout().pki() / pki::signing_key_file);
+    const Ran locked = cluster.command({"lock-out", "--secrets"});
+    ASSERT_EQ(locked.status, 0) << locked.err;
+    await_backup();
+
+    // The thief signs a copy of a snapshot as a later state.
+    backup::Manifest forged = *backup::parse_manifest(before.dump(), "");
+    forged.name = utc_stamp_ms(clock::wall()) + "-r900";
+    forged.content.revision = Revision{900};
+    const std::string copy = snapshot(cluster)["name"];
+    const auto data = backup::parse_manifest(text_of(store / backup::manifest_object(copy)), "");
+    fs::copy(store / (copy + ".db.zst"), store / (forged.name + ".db.zst"));
+    forged.size = data->size;
+    forged.sha256 = data->sha256;
+    ASSERT_TRUE(backup::sign(forged, *stolen));
+    std::ofstream(store / backup::manifest_object(forged.name)) << backup::to_json(forged);
+
+    EXPECT_EQ(planned()["keys"], 3);
+    EXPECT_EQ(planned({"--revision", std::to_string(before["revision"].get<int>())})["keys"], 2);
+    EXPECT_TRUE(has(plan({"--snapshot", forged.name}).err, "may be a forgery"));
+    lose_machine();
+    EXPECT_TRUE(has(refused_up({"--from", store, "--signed-by", stolen->public_key}).err,
+                    "has replaced the key"));
+    up({"--from", store, "--signed-by", data->signer});
+    EXPECT_EQ(keys(), 3U);
+}
+
 TEST_F(RightBackup, IsTheOneThatWasPlanned) {
     put_keys(cluster, 0, 3);
     const std::string name = snapshot(cluster)["name"];

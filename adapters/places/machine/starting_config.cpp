@@ -187,7 +187,8 @@ Result<void> advance_ca(const ChangeConfig& change_config, pki::RolloutPoint poi
             std::exchange(config.ca, QUORATE_TRY(pki::ca_at(point, rollout, config.ca)));
         if (config.ca.lock_out == before.lock_out || config.ca.lock_out == 0) return {};
         config.token = servers::new_token(config.name).text;
-        config.signing_key = QUORATE_TRY(pki::new_signing_key()).pem;
+        config.signing_key =
+            QUORATE_TRY(pki::next_signing_key(config.signing_key, clock::wall())).pem;
         return {};
     });
 }

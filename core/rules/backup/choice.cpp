@@ -4,6 +4,8 @@
 #include <tuple>
 #include <utility>
 
+#include "core/rules/backup/signers.hpp"
+
 namespace quorate {
 namespace {
 
@@ -27,6 +29,21 @@ using Branches = std::vector<const Branch*>;
 
 bool is_listed(const std::vector<std::string>& all, const std::string& one) {
     return std::find(all.begin(), all.end(), one) != all.end();
+}
+
+bool has_replaced_key(const StoredBackup& backup, Store store, const BackupRequest& request) {
+    return is_replaced(backup.owner.signer, store, trusted_signers(request.signers, request.asker));
+}
+
+// The thief of a key that was given could sign a later state than any of the cluster's.
+std::optional<Undecided> check_no_successor(std::size_t chosen, Store store,
+                                            const BackupRequest& request) {
+    if (request.signers.empty() || !request.timeline.empty()) return std::nullopt;
+    for (std::size_t i = store.size(); i-- > 0;)
+        if (is_listed(store[i].replaced_keys, store[chosen].owner.signer) &&
+            !has_replaced_key(store[i], store, request))
+            return Undecided{Undecided::Why::other_successor, {chosen, i}};
+    return std::nullopt;
 }
 
 // The keys that a person gave count as one: the cluster's key was replaced at some time.
@@ -53,6 +70,7 @@ BackupOwner owner_of(const StoredBackup& backup, Store store, const BackupReques
 std::vector<Branch> branches_of(Store store, const BackupRequest& request) {
     std::vector<Branch> branches;
     for (std::size_t i = 0; i < store.size(); ++i) {
+        if (has_replaced_key(store[i], store, request)) continue;
         const BackupOwner owner = owner_of(store[i], store, request);
         auto branch = std::find_if(branches.begin(), branches.end(),
                                    [&](const Branch& one) { return one.owner == owner; });
@@ -231,6 +249,9 @@ std::variant<Past, Undecided> past_of_snapshot(Store store, const BackupRequest&
         if (store[i].snapshot != request.snapshot) continue;
         if (!request.signers.empty() && !is_listed(request.signers, store[i].owner.signer))
             return Undecided{Undecided::Why::not_signed, {i}};
+        if (has_replaced_key(store[i], store, request))
+            return Undecided{Undecided::Why::replaced_key, {i}};
+        if (auto open = check_no_successor(i, store, request)) return *open;
         return Past{{i, store[i].reach(), 0}};
     }
     return Undecided{Undecided::Why::no_match};
@@ -272,7 +293,8 @@ std::variant<Past, Undecided> choose_past(Store store, const BackupRequest& requ
     Branches all;
     for (const Branch& one : branches)
         all.push_back(&one);
-    if (all.empty()) return Undecided{no_backup};
+    if (store.empty()) return Undecided{no_backup};
+    if (all.empty()) return Undecided{replaced_key, {store.size() - 1}};
     const auto is_accepted = [&](const Branch& one) {
         return request.signers.empty() || is_listed(request.signers, one.owner.signer);
     };
@@ -282,6 +304,8 @@ std::variant<Past, Undecided> choose_past(Store store, const BackupRequest& requ
     const auto chosen = choose_tip(accepted, request);
     if (const auto* open = std::get_if<Undecided>(&chosen)) return *open;
     const Branch& tip = **std::get_if<const Branch*>(&chosen);
+
+    if (auto open = check_no_successor(tip.backups.front(), store, request)) return *open;
 
     // Agents sign all that they write, so what is not signed cannot be a later state of theirs.
     Branches later = those(all, [&](const Branch& one) {

@@ -48,6 +48,8 @@ struct Undecided {
         new_cluster,       // the asker is empty, or took the name of another cluster in the store
         went_back,         // a later snapshot has an earlier state
         other_signer,      // a later state of this cluster is signed by a key that was not given
+        replaced_key,      // the only ones are signed by a key that a trusted one has replaced
+        other_successor,   // a key that was not given says that it has replaced the chosen one
     };
     Why why = Why::no_backup;
     std::vector<std::size_t> candidates = {};  // the newest backup of each

@@ -75,6 +75,8 @@ struct StoredBackup {
     bool proven = false;   // by the member's own hash
     bool drilled = false;  // a drill has restored it
     std::vector<SavedChanges> changes = {};
+    // The public keys that its signer says to have replaced in a lock-out (signers.hpp).
+    std::vector<std::string> replaced_keys = {};
 
     Revision reach() const { return changes.empty() ? first : changes.back().until; }
     Instant last_change() const { return changes.empty() ? taken_at : changes.back().at; }

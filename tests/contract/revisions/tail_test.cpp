@@ -576,6 +576,87 @@ struct SignedTail : Tail {
     const Protection protection{{}, *pki::new_signing_key()};
 };
 
+// The thief has the key of `protection`.
+struct TailAfterLockOut : SignedTail {
+    void SetUp() override {
+        back_up();
+        before = *find({});
+    }
+    // Returns the new public key.
+    std::string replace_key(Span ago = {}) {
+        key = *pki::next_signing_key(key.pem, clock::wall() - ago);
+        write(3);
+        EXPECT_TRUE(take_snapshot(client(), origin, *store, dir / "work", {{}, key}));
+        return key.public_key;
+    }
+    void forge_piece(Revision first, Instant complete_at, Revision last = {}) {
+        std::vector<etcd::Change> evil;
+        for (Revision at = first; at <= std::max(first, last); ++at.value) {
+            evil.emplace_back().revision = at;
+            evil.back().record = revisions::new_record("evil", "", at.value);
+        }
+        ASSERT_TRUE(write_piece(*store, before.snapshot, evil, {}, complete_at, protection));
+    }
+    Result<Point> restore(const std::vector<std::string>& signers, const Moment& moment = {},
+                          const std::string& snapshot = "") {
+        const Point point =
+            QUORATE_TRY(find_point(*store, *list_snapshots(*store, signers), moment, {}, {},
+                                   {.signers = signers, .snapshot = snapshot}));
+        fs::remove(dir / "x.db");
+        QUORATE_TRY(fetch_point(*store, point, dir / "x.db", {}));
+        return point;
+    }
+    static bool says(const Result<Point>& result, const std::string& part) {
+        return !result && result.error().what.find(part) != std::string::npos;
+    }
+
+    const std::string old_key = protection.signing_key.public_key;
+    pki::SigningKey key = protection.signing_key;
+    Point before;
+};
+
+TEST_F(TailAfterLockOut, ComesBackWithTheNewestKeyAloneAlsoAfterASecondOne) {
+    for (int round = 0; round < 2; ++round) {
+        const auto point = restore({replace_key()}, {.revision = before.revision});
+        ASSERT_TRUE(point) << point.error().what;
+        EXPECT_EQ(point->snapshot.name, before.snapshot.name);
+    }
+}
+
+TEST_F(TailAfterLockOut, RefusesASnapshotThatTheOldKeySignsLater) {
+    const std::string new_key = replace_key();
+    const Revision real = client().status(patience).revision;
+    write(3);
+    const std::string forged =
+        take_snapshot(client(), origin, *store, dir / "work", protection)->manifest.name;
+    for (const auto& given : {std::vector{new_key}, std::vector{old_key, new_key}}) {
+        EXPECT_EQ(restore(given).value().revision, real);
+        EXPECT_FALSE(restore(given, {}, forged));
+    }
+    EXPECT_TRUE(says(restore({old_key}), "has replaced the key of --signed-by"));
+    EXPECT_TRUE(says(restore({}), "add --signed-by"));
+    EXPECT_FALSE(restore({replace_key()}, {}, forged)) << "a second lock-out has endorsed it";
+}
+
+TEST_F(TailAfterLockOut, GetsNoLaterPieceOfTheOldKey) {
+    const std::string new_key = replace_key();
+    const Revision real = client().status(patience).revision;
+    forge_piece(Revision{before.revision.value + 1}, now, Revision{real.value + 5});
+    EXPECT_EQ(restore({new_key}).value().revision, real);
+}
+
+TEST_F(TailAfterLockOut, RefusesAPieceThatTheOldKeyHasReplaced) {
+    const std::string new_key = replace_key();
+    const Piece& piece = before.pieces.back();
+    ASSERT_TRUE(store->remove(piece.object));
+    forge_piece(piece.first, piece.complete_at, piece.last);
+    EXPECT_TRUE(says(restore({new_key}, {.revision = before.revision}), "since the new key"));
+}
+
+TEST_F(TailAfterLockOut, IsNotEndorsedInAStoreThatTheNewKeyReachesLate) {
+    EXPECT_FALSE(restore({replace_key(hours(2))}, {.revision = before.revision}));
+}
+
 TEST_F(SignedTail, ComesBackWhole) {
     back_up();
     EXPECT_EQ(find({})->snapshot.signer, protection.signing_key.public_key);

@@ -5,6 +5,7 @@
 #include "adapters/backup/deletion.hpp"
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/revisions/kube_object.hpp"
+#include "core/rules/backup/signers.hpp"
 #include "tools/cli/failure.hpp"
 #include "tools/quorate/remote/await.hpp"
 
@@ -59,7 +60,7 @@ Result<void> await_time_in_backup(const Source& source, const ServingMember& mem
     std::optional<backup::Point> too_old;
     Polling(backup_delay_max, seconds(1)).until([&] {
         too_old.reset();
-        const auto listed = backup::list_snapshots(**store);
+        const auto listed = agent::list_for(**store, source);
         const auto point = listed ? agent::find_in_store(**store, *listed, source)
                                   : tl::unexpected(listed.error());
         if (!point || point->complete_at >= source.moment.time || point->revision == served)
@@ -87,10 +88,11 @@ bool await_revision_in_backup(const std::string& place, const ServingMember& mem
         const auto stored = stored_revision(**store, member.origin);
         return !stored || *stored >= revision;
     });
-    const auto listed = backup::list_snapshots(**store);
+    const BackupOwner asker = backup_owner(member);
+    const auto listed = backup::list_snapshots(**store, trusted_signers({}, asker));
     if (!listed) return false;
-    const auto point = backup::find_point(**store, *listed, {.revision = revision}, {}, {},
-                                          {backup_owner(member)});
+    const auto point =
+        backup::find_point(**store, *listed, {.revision = revision}, {}, {}, {asker});
     return point && point->snapshot.origin.lineage == member.origin.lineage &&
            point->snapshot.origin.epoch == member.origin.epoch;
 }

@@ -141,7 +141,7 @@ Result<void> list(const SnapshotArguments& arguments) {
 
 // The snapshot of the state that `source` means.
 Result<Manifest> chosen(store::ObjectStore& store, const Source& source) {
-    const auto listed = QUORATE_TRY(backup::list_snapshots(store));
+    const auto listed = QUORATE_TRY(list_for(store, source));
     Source newest = source;
     newest.moment = {};
     const auto point = find_in_store(store, listed, newest);
@@ -208,7 +208,7 @@ Result<void> verify(const SnapshotArguments& arguments) {
     const auto etcd = QUORATE_TRY(as_input(process::find_etcd(arguments.etcd)));
     QUORATE_TRY(as_input(agent::restore_tool(etcd.path, etcd.version)));
     // Before the choice, since a backup that runs adds to the store meanwhile.
-    const auto listed = backup::list_snapshots(*store);
+    const auto listed = list_for(*store, arguments.source);
     const auto one = QUORATE_TRY(chosen(*store, source_of(arguments)));
     const Revision written = agent::newest_written(QUORATE_TRY(listed), one);
     std::error_code error;
