@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <set>
 
 #include "adapters/base/random.hpp"
 #include "adapters/base/sha256.hpp"
@@ -17,6 +18,7 @@ namespace {
 // A machine that poses as a server gets an HMAC, and can try tokens against it at leisure.
 constexpr std::size_t token_size_min = 20;
 constexpr std::size_t token_size_max = 256;
+constexpr std::size_t token_characters_min = 8;  // different ones
 
 constexpr std::string_view cluster_prefix = "quorate-";
 constexpr std::size_t cluster_digits = 12;
@@ -41,6 +43,9 @@ Result<Token> parse_token(const std::string& text, const std::string& where) {
                            " to " + std::to_string(token_size_max) +
                            " characters; quorate token create prints one on any server",
                        where);
+    // A machine that poses as a server gets a proof, against which it can try guesses at leisure.
+    if (std::set(text.begin(), text.end()).size() < token_characters_min)
+        return refused("is too easy to guess; take the output of openssl rand -hex 16", where);
     Token token{text};
     const std::string cluster = text.substr(0, text.find('.'));
     if (!is_cluster_name(cluster)) return token;

@@ -20,7 +20,8 @@ struct Token {
     Instant ends = {};         // wall time; 0: never
 };
 
-// Refused: it is too short to be safe, or is no single word. `where` names it in the message.
+// Refused: it is too short or too uniform to be safe, or is no single word. `where` names it in the
+// message.
 Result<Token> parse_token(const std::string& text, const std::string& where);
 
 std::string new_cluster_name();

@@ -49,8 +49,9 @@ std::string usage_text(const revisions::Usage& usage) {
     std::vector<std::vector<std::string>> table{{"PREFIX", "KEYS", "LIVE", "HISTORY", "GROWTH"}};
     const auto add = [&](const revisions::UsageRow& row) {
         std::string name = row.name;
-        // A key could otherwise print a row of its own.
-        std::ranges::replace(name, '\n', '?');
+        // A key could otherwise print a row of its own, or colour one.
+        std::ranges::replace_if(
+            name, [](char c) { return c == '\n' || c == '\x1b'; }, '?');
         table.push_back({name, std::to_string(row.keys), render_size(row.live.value),
                          render_size(row.history.value),
                          (row.growth < 0 ? "-" : "+") +
