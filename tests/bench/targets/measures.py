@@ -1,6 +1,7 @@
 """What is measured. Each measure yields series: a series is a function that runs one round, and returns
 {(row, MiB): (ours, baseline)}. `ours_first` alternates, so that neither side always meets a warmer machine."""
 
+import concurrent.futures
 import http.client
 import re
 import resource
@@ -40,6 +41,7 @@ ROWS = {
     "memory": Row("proportional set size of Quorate there", "its etcd, empty", "MiB", 0.7),
     "strangers-time": Row("answer time of a server under 100 strangers", "none", "ms", 1.2),
     "strangers-memory": Row("its proportional set size then", "the same", "MiB", 1.2),
+    "lock-out": Row("1 + failed requests in a lock-out", "in a rotation of the CA", "", 1, narrow=0.5),
     "simulator": Row("simulated events a second, with equal digests", "an earlier build", "/s", 2, is_minimum=True),
 }
 
@@ -244,6 +246,32 @@ def strangers(options):
         yield series
 
 
+def lock_out(options):
+    """A client reads the files of a server for each request, and asks each member in turn."""
+    def failures_during(*commands):
+        def work():
+            for words in commands:
+                ours.quorate(0, *words)
+        failed = 0
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            done = pool.submit(work)
+            while not done.done():
+                ours.connections.clear()
+                failed += not any(ours.call(k, "/v3/kv/put", {"key": encoded("x")}) for k in range(3))
+                time.sleep(0.1)  # the client's pace
+            done.result()
+        ours.settle()
+        return 1 + failed
+
+    def series(ours_first):
+        rotate = ("certificates", "rotate", "--ca")
+        return {("lock-out", 0): in_order(ours_first, lambda: failures_during(("lock-out", "--secrets")),
+                                          lambda: failures_during(rotate, (*rotate, "--finish")))}
+
+    with Servers(options) as ours:
+        yield series
+
+
 def simulator(options):
     """Both builds live the same lives. The time is processor time."""
     def lives(program):
@@ -266,4 +294,4 @@ def simulator(options):
 
 
 MEASURES = {"repairs": repairs, "comparisons": comparisons, "care": care, "puts": puts_a_second, "give-up": give_up,
-            "idle": idle, "strangers": strangers, "simulator": simulator}
+            "idle": idle, "strangers": strangers, "lock-out": lock_out, "simulator": simulator}
