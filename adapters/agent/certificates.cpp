@@ -133,6 +133,7 @@ void Certificates::checked(const Result<void>& renewed,
     if (why != complained_ && !why.empty())
         hooks_.log_line(log::Level::error, "certificates: renewal failed: " + why);
     complained_ = why;
+    renewal_needs_person_ = !renewed && renewed.error().cause == FailureCause::input;
     checked_at_ = clock::since_boot();
     next_at_ = checked_at_ +
                (renewed && client_failure_.empty() ? spec_.period : std::min(spec_.period, soon));
@@ -207,7 +208,9 @@ NextStep Certificates::warning() const {
     if (ca_is_foreign_)
         return {
             "ca.crt did not sign the certificates in its directory; restore the correct ca.crt"};
-    if (first == found_.end() || first->second.end > wall + worth_a_warning)
+    const bool all_last = first == found_.end() || first->second.end > wall + worth_a_warning;
+    if (all_last && renewal_needs_person_) return {complained_};
+    if (all_last)
         return {client_failure_.empty() ? "" : "a certificate is not renewed: " + client_failure_};
     const Instant end = first->second.end;
     const bool expired = end <= wall;

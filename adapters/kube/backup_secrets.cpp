@@ -3,6 +3,7 @@
 #include "adapters/base/base64.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/json/field.hpp"
+#include "adapters/kube/own_secret.hpp"
 #include "adapters/pki/signing_key.hpp"
 
 namespace quorate::kube {
@@ -21,27 +22,42 @@ std::map<std::string, std::string> decoded_data(const Json& secret) {
 
 }  // namespace
 
+Resource backup_key_secret_of(const Names& names) {
+    return {"v1", "secrets", names.space, names.statefulset + "-backup-key"};
+}
+
+std::string signing_key_in(const Json& secret) {
+    return decoded_data(secret)[pki::signing_key_file];
+}
+
+Json data_of(const pki::SigningKey& key) { return {{pki::signing_key_file, to_base64(key.pem)}}; }
+
 Result<void> ensure_backup_key(const Client& client, const Names& names,
                                const std::filesystem::path& file, MissingKey missing, Span deadline,
                                ObjectCache* cache) {
-    const Resource resource{"v1", "secrets", names.space, names.statefulset + "-backup-key"};
+    const Resource resource = backup_key_secret_of(names);
     // A file that is damaged is replaced like a missing one.
     const pki::SigningKey own = pki::read_signing_key(file).value_or(pki::SigningKey());
     auto answer = read_through(cache, client, resource, deadline);
-    if (answer && answer->status == 404) {
+    if (answer && lacks_data(*answer)) {
         if (own.pem.empty() && missing == MissingKey::leave) return {};
+        // A person has created it in the place of a lost one, whose key other volumes may have.
+        if (own.pem.empty() && answer->ok() && !is_own_secret(answer->body, names))
+            return unavailable(
+                "has no key; an agent that has one fills it within a minute. For a new key, delete "
+                "the Secret and run helm upgrade",
+                to_text(resource));
         const auto key =
             QUORATE_TRY(own.pem.empty() ? pki::new_signing_key() : Result<pki::SigningKey>(own));
-        const Json secret =
-            new_secret(resource, names, "Opaque", {{pki::signing_key_file, to_base64(key.pem)}});
-        answer = client.create(resource, secret, deadline);
-        if (answer && answer->status == 409) answer = client.get(resource, Read::quorum, deadline);
+        answer = fill_secret(client, resource, names, *answer, "Opaque", {{"data", data_of(key)}},
+                             deadline);
     }
     if ((!answer || !answer->ok()) && !own.pem.empty()) return {};
     if (!answer) return tl::unexpected(answer.error());
+    if (answer->status == 404) return tl::unexpected(missing_secret(resource));
     if (!answer->ok()) return tl::unexpected(failure_of(*answer, resource));
-    const auto shared = QUORATE_TRY(pki::parse_signing_key(
-        decoded_data(answer->body)[pki::signing_key_file], to_text(resource)));
+    const auto shared =
+        QUORATE_TRY(pki::parse_signing_key(signing_key_in(answer->body), to_text(resource)));
     return shared.pem == own.pem ? Result<void>() : replace_file(file, shared.pem);
 }
 

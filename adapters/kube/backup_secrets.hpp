@@ -11,13 +11,18 @@
 #include "adapters/kube/client.hpp"
 #include "adapters/kube/object_cache.hpp"
 #include "adapters/kube/store.hpp"
+#include "adapters/pki/signing_key.hpp"
 
 namespace quorate::kube {
 
-// What an agent does if it has no key and the Secret is missing. Other agents may still have one.
+Resource backup_key_secret_of(const Names& names);
+std::string signing_key_in(const Json& secret);  // as PEM; empty: it has none
+Json data_of(const pki::SigningKey& key);
+
+// What an agent does if neither it nor the Secret has a key. Other agents may still have one.
 enum class MissingKey { leave, generate };
 
-// Makes `file` hold the key of the Secret. A deleted Secret comes back with the key of `file`.
+// Makes `file` hold the key of the Secret. An empty Secret gets the key of `file`.
 // Without an answer of the API server, an existing file is enough.
 Result<void> ensure_backup_key(const Client& client, const Names& names,
                                const std::filesystem::path& file, MissingKey missing, Span deadline,

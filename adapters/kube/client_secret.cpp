@@ -5,6 +5,7 @@
 
 #include "adapters/base/base64.hpp"
 #include "adapters/json/field.hpp"
+#include "adapters/kube/own_secret.hpp"
 #include "adapters/pki/credentials.hpp"
 
 namespace quorate::kube {
@@ -27,10 +28,6 @@ bool is_ahead_of(const Json& secret, const pki::Ca& ca) {
            std::strtoull(text_field(secret, ca_revision).c_str(), nullptr, 10) > ca.revision;
 }
 
-Json empty_client_secret(const Names& names, const Resource& resource) {
-    return new_secret(resource, names, "kubernetes.io/tls", Json::object());
-}
-
 }  // namespace
 
 Resource client_secret_of(const Names& names, const std::string& name) {
@@ -44,9 +41,8 @@ Result<void> ensure_client_secret(const Client& client, const Names& names, cons
     const Resource resource = client_secret_of(names, name);
     const auto found = QUORATE_TRY(read_through(cache, client, resource, deadline));
     if (!found.ok() && found.status != 404) return tl::unexpected(failure_of(found, resource));
-    Json secret = found.ok() ? found.body : empty_client_secret(names, resource);
-    if (text_field(secret, "/metadata/labels/app.kubernetes.io~1managed-by") != "quorate" ||
-        text_field(secret, "/metadata/labels/app.kubernetes.io~1instance") != names.statefulset)
+    Json secret = found.ok() ? found.body : Json::object();
+    if (!lacks_data(found) && !is_own_secret(secret, names))
         return refused(
             "was not created by these agents; delete it, or rename the client in quorate.clients",
             to_text(resource));
@@ -59,8 +55,11 @@ Result<void> ensure_client_secret(const Client& client, const Names& names, cons
     secret["data"]["ca.crt"] = to_base64(wanted.cas);
     secret["data"]["tls.crt"] = to_base64(wanted.certificate);
     secret["data"]["tls.key"] = to_base64(wanted.key);
-    const auto written = QUORATE_TRY(found.ok() ? client.replace(resource, secret, deadline)
-                                                : client.create(resource, secret, deadline));
+    const auto written =
+        QUORATE_TRY(lacks_data(found) ? fill_secret(client, resource, names, found,
+                                                    "kubernetes.io/tls", secret, deadline)
+                                      : client.replace(resource, secret, deadline));
+    if (written.status == 404) return tl::unexpected(missing_secret(resource));
     if (written.ok() || written.status == 409) return {};  // 409: another agent was first
     return tl::unexpected(failure_of(written, resource));
 }

@@ -15,7 +15,7 @@ namespace quorate::kube {
 
 Resource client_secret_of(const Names& names, const std::string& name);
 
-// Creates, repairs or renews the Secret. Refused if it exists and Quorate did not create it.
+// Fills, repairs or renews the Secret. Refused if it has data and is not Quorate's.
 // `common_name`: of the certificate; nullopt: it has none.
 Result<void> ensure_client_secret(const Client& client, const Names& names, const std::string& name,
                                   const pki::Ca& ca, Instant now, Span deadline,

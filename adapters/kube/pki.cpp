@@ -8,7 +8,7 @@
 #include "adapters/base/base64.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/json/field.hpp"
-#include "adapters/kube/store.hpp"
+#include "adapters/kube/own_secret.hpp"
 
 namespace quorate::kube {
 namespace {
@@ -40,7 +40,7 @@ bool is_silent(const Result<Answer>& answer) {
 
 Result<std::optional<Ca>> ca_from(const Result<Answer>& answer, const Resource& resource) {
     if (!answer) return tl::unexpected(answer.error());
-    if (answer->status == 404) return std::optional<Ca>();
+    if (lacks_data(*answer)) return std::optional<Ca>();
     if (!answer->ok()) return tl::unexpected(failure_of(*answer, resource));
     auto ca = QUORATE_TRY(ca_in(answer->body, to_text(resource)));
     return std::optional(std::move(ca));
@@ -104,38 +104,53 @@ Result<void> may_make_ca(const Client& client, const Names& names, Span deadline
     if (answer.status == 404) return {};
     if (!answer.ok()) return tl::unexpected(failure_of(answer, record));
     return unavailable(
-        "is missing, but the cluster exists; an agent with the CA on its volume recreates the "
-        "Secret within a minute; otherwise restore it from a copy",
+        "has no CA, but the cluster exists; if it is missing, run kubectl --namespace " +
+            names.space + " create secret generic " + ca_secret_of(names).name +
+            ". An agent with the CA on its volume fills it within a minute; otherwise restore it "
+            "from a copy",
         to_text(ca_secret_of(names)));
 }
 
 }  // namespace
 
-Result<void> ensure_ca(const Client& client, const Names& names, const fs::path& dir, Span deadline,
-                       ObjectCache* cache) {
+Result<CaPlace> ensure_ca(const Client& client, const Names& names, const fs::path& dir,
+                          Span deadline, ObjectCache* cache) {
     const Resource resource = ca_secret_of(names);
     const auto own = QUORATE_TRY(pki::read_ca(dir));
     auto answer = read_through(cache, client, resource, deadline);
-    if (is_silent(answer) && own) return {};
-    if (answer && answer->status == 404) {
+    if (is_silent(answer) && own) return CaPlace::unknown;
+    if (answer && lacks_data(*answer)) {
         if (!own) QUORATE_TRY(may_make_ca(client, names, deadline));
         // If the Secret was lost, it is created again from the CA on this volume.
         const auto ca = QUORATE_TRY(own ? Result<Ca>(*own) : pki::make_ca());
-        const Json secret = new_secret(resource, names, "Opaque", data_of(ca));
-        answer = client.create(resource, secret, deadline);
-        if (answer && answer->status == 409) answer = client.get(resource, Read::quorum, deadline);
+        answer = fill_secret(client, resource, names, *answer, "Opaque", {{"data", data_of(ca)}},
+                             deadline);
+        if (answer && answer->status == 404 && own) return CaPlace::only_on_volumes;
+        if (answer && answer->status == 404)
+            return unavailable(missing_secret(resource).what, to_text(resource));
     }
     const auto in_secret = QUORATE_TRY(ca_from(answer, resource));
     if (!in_secret) return unavailable("was deleted a moment ago", to_text(resource));
-    return take(dir, own, *in_secret, resource);
+    QUORATE_TRY(take(dir, own, *in_secret, resource));
+    return CaPlace::in_secret;
+}
+
+Result<bool> restore_ca(const Client& client, const Names& names, const Ca& ca, Span deadline) {
+    const Resource resource = ca_secret_of(names);
+    auto answer = client.get(resource, Read::quorum, deadline);
+    if (answer && lacks_data(*answer))
+        answer = fill_secret(client, resource, names, *answer, "Opaque", {{"data", data_of(ca)}},
+                             deadline);
+    const auto in_secret = QUORATE_TRY(ca_from(answer, resource));
+    if (!in_secret) return unavailable(missing_secret(resource).what, to_text(resource));
+    return *in_secret == ca;
 }
 
 Result<void> take_ca(const Client& client, const Names& names, const fs::path& dir, Span deadline) {
     const Resource resource = ca_secret_of(names);
     const auto in_secret =
         QUORATE_TRY(ca_from(client.get(resource, Read::quorum, deadline), resource));
-    if (!in_secret)
-        return refused("is missing; the next agent to start recreates it", to_text(resource));
+    if (!in_secret) return refused("has no CA; see kubectl quorate status", to_text(resource));
     const auto own = QUORATE_TRY(pki::read_ca(dir));
     return take(dir, own, *in_secret, resource);
 }
@@ -145,7 +160,7 @@ Result<void> advance_ca(pki::RolloutPoint point, OperationId rollout, const Clie
     const Resource resource = ca_secret_of(names);
     const auto found = client.get(resource, Read::quorum, deadline);
     const auto ca = QUORATE_TRY(ca_from(found, resource));
-    if (!ca) return unavailable("is missing; an agent recreates it", to_text(resource));
+    if (!ca) return unavailable("has no CA; see kubectl quorate status", to_text(resource));
     const Ca next = QUORATE_TRY(pki::ca_at(point, rollout, *ca));
     if (next != *ca) {
         Json secret = found->body;

@@ -23,15 +23,25 @@ Resource ca_secret_of(const Names& names);
 Result<pki::Ca> ca_in(const Json& secret, const std::string& where);
 Json data_of(const pki::Ca& ca);
 
+enum class CaPlace : std::uint8_t {
+    in_secret,
+    only_on_volumes,  // the Secret is missing, and the agents may not create it
+    unknown,          // the API server does not answer
+};
+
 // Puts the CA into `dir`. The first agent of a cluster creates it. If several create one at
 // once, the first Secret that reaches the API wins. If the directory already has a CA, the
 // API server is only asked whether it was replaced meanwhile, and need not answer (L8). Refused
 // when the Secret has another CA than this directory: members could not connect to each
 // other.
-Result<void> ensure_ca(const Client& client, const Names& names, const std::filesystem::path& dir,
-                       Span deadline = seconds(5), ObjectCache* cache = nullptr);
+Result<CaPlace> ensure_ca(const Client& client, const Names& names,
+                          const std::filesystem::path& dir, Span deadline = seconds(5),
+                          ObjectCache* cache = nullptr);
 
-// The same when the newest CA is required: fails when the API server does not answer.
+// Gives the Secret the CA of a backup, unless it has one. False: it has another.
+Result<bool> restore_ca(const Client& client, const Names& names, const pki::Ca& ca, Span deadline);
+
+// As ensure_ca(), when the newest CA is required: fails when the API server does not answer.
 Result<void> take_ca(const Client& client, const Names& names, const std::filesystem::path& dir,
                      Span deadline = seconds(5));
 

@@ -59,14 +59,6 @@ Json metadata_of(const Resource& resource, const Names& names) {
     return metadata;
 }
 
-Json new_secret(const Resource& resource, const Names& names, const char* type, const Json& data) {
-    return {{"apiVersion", "v1"},
-            {"kind", "Secret"},
-            {"type", type},
-            {"metadata", metadata_of(resource, names)},
-            {"data", data}};
-}
-
 std::string micro_time(Instant wall) {
     const std::time_t whole = wall.us / 1'000'000;
     std::tm parts{};

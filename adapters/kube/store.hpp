@@ -29,8 +29,6 @@ struct Names {
 
 // Name, namespace and labels of an object that the agents create.
 Json metadata_of(const Resource& resource, const Names& names);
-// `data`: an object whose values are in base64.
-Json new_secret(const Resource& resource, const Names& names, const char* type, const Json& data);
 std::string micro_time(Instant wall);  // metav1.MicroTime; metav1.Time is read from it too
 
 Resource statefulset_of(const Names& names);

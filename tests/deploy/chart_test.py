@@ -445,10 +445,8 @@ class Laws(unittest.TestCase):
 
     def test_what_agents_create_is_not_rendered(self):
         text = rendered(ON, "controlPlane.statefulSet.highAvailability.replicas=3")
-        kinds = set(re.findall(r"^kind: (\w+)$", text, re.MULTILINE))
-        self.assertNotIn("Secret", kinds)
-        self.assertNotIn("Lease", kinds)
-        for own in ("q-record", "q-authority", "q-etcd-certs"):
+        self.assertNotIn("data:", objects_in(text)["Secret q-etcd-certs"].replace("metadata:", ""))
+        for own in ("q-record", "q-authority"):
             self.assertNotIn(f"  name: {own}\n", text)
 
     def test_no_right_is_given_for_everything(self):

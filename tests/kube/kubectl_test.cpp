@@ -359,7 +359,7 @@ TEST_F(Kubectl, AClientPodWritesWithTheSecretThatTheAgentsCreate) {
         << unknown.err;
     cluster().upgrade({"quorate.gatewayClients={later}"});
     cluster().await("the Secret of a client that was added later", [&] {
-        return !object({"v1", "secrets", cluster().space(), "q-client-later"}).is_null();
+        return object({"v1", "secrets", cluster().space(), "q-client-later"}).contains("data");
     });
     // vCluster replaces its pods for every change of its values.
     if (cluster().is_in_vcluster())

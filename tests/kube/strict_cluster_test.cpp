@@ -99,11 +99,11 @@ TEST_F(StrictCluster, BacksUpToAClaimAndMarksWhatAgentsMakeAgainstPruning) {
             Json::parse(run(cluster().plugin({"status", "--output", "json"})).out, nullptr, false);
         return all.is_object() && all["status"]["backup"]["state"] == "current";
     });
-    cluster().must_kubectl({"wait", "--for=create", "secret/q-client-shop", "--timeout=5m"});
-    const Json made =
-        Json::parse(cluster().must_kubectl({"get", "configmaps,secrets,leases", "--output", "json",
-                                            "--selector", "app.kubernetes.io/managed-by=quorate"}));
-    EXPECT_GE(made["items"].size(), 5U);
+    cluster().must_kubectl(
+        {"wait", "--for=jsonpath={.data}", "secret/q-client-shop", "--timeout=5m"});
+    const Json made = Json::parse(cluster().must_kubectl(
+        {"get", "configmap/q-record", "secret/q-etcd-certs", "secret/q-backup-key",
+         "secret/q-client-shop", "secret/q-client-quorate-backup", "--output", "json"}));
     for (const Json& object : made["items"])
         EXPECT_THAT(
             object.value("/metadata/annotations/argocd.argoproj.io~1sync-options"_json_pointer, ""),

@@ -1,6 +1,5 @@
 #include "adapters/places/pod/backup_identity.hpp"
 
-#include "adapters/json/text.hpp"
 #include "adapters/kube/pki.hpp"
 #include "adapters/kube/pod_paths.hpp"
 #include "adapters/kube/secret_copy.hpp"
@@ -30,19 +29,19 @@ Result<std::string> identity_of_pods(const kube::Client& client, const kube::Nam
 Result<void> create_secrets_of(const pki::ClusterIdentity& identity, const kube::Client& client,
                                const kube::Names& names, const std::vector<std::string>& secrets,
                                const Warn& warn) {
-    const auto create = [&](const kube::Resource& secret, const std::string& copy) -> Result<void> {
-        if (!QUORATE_TRY(create_from_copy(client, secret, copy, identity_call_deadline)))
+    const auto note = [&](const kube::Resource& secret, bool is_as_in_backup) {
+        if (!is_as_in_backup)
             warn(to_text(secret) +
                  ": differs from the one in the backup, and is kept; what only that one has signed "
                  "is not accepted");
-        return {};
     };
-    const kube::Resource of_ca = kube::ca_secret_of(names);
-    QUORATE_TRY(
-        create(of_ca, json_line(new_secret(of_ca, names, "Opaque", kube::data_of(identity.ca)))));
+    note(kube::ca_secret_of(names),
+         QUORATE_TRY(restore_ca(client, names, identity.ca, identity_call_deadline)));
     for (const std::string& name : secrets)
         if (const auto copy = identity.secrets.find(name); copy != identity.secrets.end())
-            QUORATE_TRY(create(secret_named(names, name), copy->second));
+            note(secret_named(names, name),
+                 QUORATE_TRY(create_from_copy(client, secret_named(names, name), copy->second,
+                                              identity_call_deadline)));
         else
             warn(to_text(secret_named(names, name)) + ": is not in the backup, and is not created");
     return {};

@@ -145,3 +145,17 @@ release: {{ include "quorate.name" . }}
 {{- end }}
 {{- join " " (uniq $ports) }}
 {{- end }}
+
+{{- /* The names of the Secrets whose data the agents write, as JSON: the CA, the key that signs backups, and the
+       certificates of clients. */}}
+{{- define "quorate.ownSecrets" -}}
+{{- $name := include "quorate.name" . }}
+{{- $backup := include "quorate.backup" . | fromYaml }}
+{{- $all := list (print $name "-etcd-certs") }}
+{{- if or $backup.schedule $backup.continuous }}{{ $all = append $all (print $name "-backup-key") }}{{ end }}
+{{- if include "quorate.backupPod" . }}{{ $all = append $all (print $name "-client-quorate-backup") }}{{ end }}
+{{- range concat (.Values.quorate.clients | default list) (.Values.quorate.gatewayClients | default list) }}
+{{- $all = append $all (print $name "-client-" .) }}
+{{- end }}
+{{- toJson (uniq $all) }}
+{{- end }}

@@ -88,7 +88,7 @@ spec:
         - name: backup
           persistentVolumeClaim:
             claimName: {{ $backup.volumeClaim }}
-        # The agents create both Secrets. Neither holds the CA's key.
+        # The agents fill both Secrets. Neither holds the CA's key.
         - name: keys
           projected:
             defaultMode: 0440

@@ -73,20 +73,24 @@ rules:
       - {{ $name }}-{{ $ordinal }}
       {{- end }}
     verbs: [patch]
-  # The CA that signs etcd's certificates. In a CA rotation, the agents change it.
+  # The CA that signs etcd's certificates, the key that signs backups, and the certificates of clients.
   - apiGroups: [""]
     resources: [secrets]
-    resourceNames: [{{ $name }}-etcd-certs]
+    resourceNames: {{ include "quorate.ownSecrets" . }}
     verbs: [get, list, watch, update]
+  {{- $backup := include "quorate.backup" . | fromYaml }}
+  {{- if or .Values.quorate.admissionPolicy.enabled (and $backup.secrets .Values.quorate.beginFrom.store) }}
+  # A Secret that was deleted, or that a backup holds. Without the admission policy, this right gives the token of
+  # every ServiceAccount in the namespace.
   - apiGroups: [""]
     resources: [secrets]
     verbs: [create]
-  {{- $backup := include "quorate.backup" . | fromYaml }}
-  {{- if or $backup.schedule $backup.continuous }}
-  # The key that signs backups, and the credentials of their store.
+  {{- end }}
+  {{- if and (or $backup.schedule $backup.continuous) $backup.credentials }}
+  # The credentials of the backup's store.
   - apiGroups: [""]
     resources: [secrets]
-    resourceNames: [{{ $name }}-backup-key{{ with $backup.credentials }}, {{ quote . }}{{ end }}]
+    resourceNames: [{{ quote $backup.credentials }}]
     verbs: [get, list, watch]
   {{- end }}
   {{- with $backup.secrets }}
@@ -95,23 +99,6 @@ rules:
     resources: [secrets]
     resourceNames: {{ toJson . }}
     verbs: [get]
-  {{- end }}
-  {{- if include "quorate.backupPod" . }}
-  # The certificate of the backup's pod.
-  - apiGroups: [""]
-    resources: [secrets]
-    resourceNames: [{{ $name }}-client-quorate-backup]
-    verbs: [get, list, watch, update]
-  {{- end }}
-  {{- with concat (.Values.quorate.clients | default list) (.Values.quorate.gatewayClients | default list) }}
-  # The certificates of quorate.clients.
-  - apiGroups: [""]
-    resources: [secrets]
-    resourceNames:
-      {{- range . }}
-      - {{ $name }}-client-{{ . }}
-      {{- end }}
-    verbs: [get, list, watch, update]
   {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

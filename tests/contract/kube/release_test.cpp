@@ -9,6 +9,7 @@
 #include "adapters/clock/clock.hpp"
 #include "adapters/json/field.hpp"
 #include "adapters/kube/client_secret.hpp"
+#include "adapters/kube/pki.hpp"
 #include "adapters/kube/quantity.hpp"
 #include "tests/contract/kube/api_server.hpp"
 #include "tests/support/environment.hpp"
@@ -122,6 +123,74 @@ class Release : public testing::Test {
     quorate::test::TempDir dir;
 };
 
+// --- The agents' rights --------------------------------------------------------------------------
+
+struct AgentsRights : Release {
+    // Returns when the API server knows the Role.
+    void install(const std::string& values) const {
+        must(helm(values));
+        must({"kubectl", "create", "rolebinding", "test", "--role=q", "--user=unprivileged"});
+        ASSERT_TRUE(eventually([&] {
+            return as_agent({"get", "secret/q-etcd-certs"}).status == 0;
+        }));
+    }
+    Ran as_agent(Words words) const {
+        words.insert(words.begin(), {"kubectl", "--as=system:serviceaccount:" + space + ":q"});
+        return run(words);
+    }
+    Ran create_token(const std::string& name) const {
+        std::ofstream(dir / "token.yaml")
+            << "{apiVersion: v1, kind: Secret, type: kubernetes.io/service-account-token, "
+               "metadata: "
+            << "{name: " << name << ", annotations: {kubernetes.io/service-account.name: admin}}}";
+        return as_agent(
+            {"create", "--dry-run=server", "--validate=false", "--filename", dir / "token.yaml"});
+    }
+    Result<CaPlace> ensure(const char* volume) const {
+        return ensure_ca(*shared_server().client("unprivileged"), {"q", space}, dir / volume);
+    }
+    Json ca() const { return object("secrets", "q-etcd-certs")["data"]; }
+};
+
+TEST_F(AgentsRights, GiveNoTokenOfAnotherAccount) {
+    install("quorate.clients={shop}");
+    must({"kubectl", "delete", "secret/q-etcd-certs"});
+    EXPECT_THAT(create_token("q-etcd-certs").err, HasSubstr("forbidden"));
+}
+
+TEST_F(AgentsRights, LetThemFillASecretThatNoUpgradeEmpties) {
+    install("quorate.clients={shop}");
+    ASSERT_TRUE(eventually([&] { return ensure("volume") == CaPlace::in_secret; }));
+    const Json filled = ca();
+    must(helm("quorate.clients={other}"));
+    must({"helm", "uninstall", "q"});
+    must(helm("quorate.clients={shop}"));
+    EXPECT_EQ(ca(), filled);
+
+    must({"kubectl", "delete", "secret/q-etcd-certs"});
+    ASSERT_TRUE(eventually([&] { return ensure("volume") == CaPlace::only_on_volumes; }));
+    must({"kubectl", "create", "secret", "generic", "q-etcd-certs"});
+    EXPECT_EQ(ensure("volume"), CaPlace::in_secret);
+    must(helm("quorate.clients={other}"));
+    EXPECT_EQ(ca(), filled);
+}
+
+TEST_F(AgentsRights, UnderTheAdmissionPolicyCreateOnlyTheirOwnObjects) {
+    install("quorate.admissionPolicy.enabled=true");
+    must({"kubectl", "delete", "secret/q-etcd-certs"});
+    EXPECT_TRUE(eventually([&] {
+        return create_token("q-etcd-certs").err.find("and no token") != std::string::npos;
+    }));
+    for (const Words& other :
+         {Words{"create", "secret", "generic", "other"}, Words{"create", "configmap", "other"}})
+        EXPECT_THAT(as_agent(other).err, HasSubstr("only their own objects"));
+    EXPECT_EQ(as_agent({"create", "secret", "generic", "q-etcd-certs"}).err, "");
+    EXPECT_EQ(as_agent({"create", "configmap", "q-record"}).err, "");
+    EXPECT_THAT(run({"kubectl", "label", "configmap/q-record", "a=b"}).err,
+                HasSubstr("only the agents"));
+    must({"kubectl", "create", "secret", "generic", "other"});
+}
+
 // --- Client Secrets ------------------------------------------------------------------------------
 
 struct ClientSecret : Release {
@@ -144,7 +213,7 @@ struct ClientSecret : Release {
     const pki::Ca authority = pki::make_ca().value();
 };
 
-TEST_F(ClientSecret, IsCreatedAndRenewedWithTheChartsRoleWhichOpensNoOtherSecret) {
+TEST_F(ClientSecret, IsFilledAndRenewedWithTheChartsRoleWhichOpensNoOtherSecret) {
     must(helm("quorate.clients={vcluster}"));
     must({"kubectl", "create", "rolebinding", "test", "--role=q", "--user=unprivileged"});
     ASSERT_TRUE(eventually([&] { return ensure(authority, {}, "unprivileged").has_value(); }));
@@ -165,7 +234,7 @@ TEST_F(ClientSecret, IsRepairedButAForeignOneIsLeftAlone) {
               "data: {" + file + ": AAAA}"});
         EXPECT_NE(data_after(authority)[file], "AAAA");
     }
-    must({"kubectl", "label", "secret/q-client-vcluster", "app.kubernetes.io/managed-by-"});
+    must({"kubectl", "label", "secret/q-client-vcluster", "quorate/agents-"});
     const Json foreign = secret();
     EXPECT_FALSE(ensure(authority, hours(24) * 300));
     EXPECT_EQ(secret(), foreign);

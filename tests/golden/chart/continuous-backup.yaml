@@ -23,17 +23,10 @@
 # +              app.kubernetes.io/name: prometheus
 #    egress:
 # Role q:
-#      verbs: [create]
-# +  # The key that signs backups, and the credentials of their store.
-# +  - apiGroups: [""]
-# +    resources: [secrets]
-# +    resourceNames: [q-backup-key]
-# +    verbs: [get, list, watch]
-# +  # The certificate of the backup's pod.
-# +  - apiGroups: [""]
-# +    resources: [secrets]
-# +    resourceNames: [q-client-quorate-backup]
-# +    verbs: [get, list, watch, update]
+#      resources: [secrets]
+# -    resourceNames: ["q-etcd-certs"]
+# +    resourceNames: ["q-etcd-certs","q-backup-key","q-client-quorate-backup"]
+#      verbs: [get, list, watch, update]
 ---
 # Source: quorate/templates/backup.yaml
 apiVersion: networking.k8s.io/v1
@@ -75,6 +68,44 @@ spec:
               app.kubernetes.io/instance: q
               app.kubernetes.io/component: agent
               release: q
+---
+# Source: quorate/templates/secrets.yaml
+apiVersion: v1
+kind: Secret
+metadata:
+  name: q-backup-key
+  namespace: "ns"
+  labels:
+    app.kubernetes.io/name: quorate
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: quorate-0.1.0
+    quorate/agents: q
+  annotations:
+    helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
+type: Opaque
+---
+# Source: quorate/templates/secrets.yaml
+apiVersion: v1
+kind: Secret
+metadata:
+  name: q-client-quorate-backup
+  namespace: "ns"
+  labels:
+    app.kubernetes.io/name: quorate
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: quorate-0.1.0
+    quorate/agents: q
+  annotations:
+    helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
+type: Opaque
 ---
 # Source: quorate/templates/config.yaml
 apiVersion: v1
@@ -241,7 +272,7 @@ spec:
         - name: backup
           persistentVolumeClaim:
             claimName: backups
-        # The agents create both Secrets. Neither holds the CA's key.
+        # The agents fill both Secrets. Neither holds the CA's key.
         - name: keys
           projected:
             defaultMode: 0440

@@ -21,13 +21,15 @@
 # +  unhealthyPodEvictionPolicy: IfHealthyBudget
 #    selector:
 # Role q:
-#      verbs: [create]
-# +  # The certificates of quorate.clients.
+#      resources: [secrets]
+# -    resourceNames: ["q-etcd-certs"]
+# +    resourceNames: ["q-etcd-certs","q-client-vcluster"]
+#      verbs: [get, list, watch, update]
+# +  # A Secret that was deleted, or that a backup holds. Without the admission policy, this right gives the token of
+# +  # every ServiceAccount in the namespace.
 # +  - apiGroups: [""]
 # +    resources: [secrets]
-# +    resourceNames:
-# +      - q-client-vcluster
-# +    verbs: [get, list, watch, update]
+# +    verbs: [create]
 # Service q:
 #        targetPort: client
 # +    - name: api
@@ -132,6 +134,25 @@
 # +          emptyDir: {}
 # +        - emptyDir: {}
 # +          name: extra
+---
+# Source: quorate/templates/secrets.yaml
+apiVersion: v1
+kind: Secret
+metadata:
+  name: q-client-vcluster
+  namespace: "ns"
+  labels:
+    app.kubernetes.io/name: quorate
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: quorate-0.1.0
+    quorate/agents: q
+  annotations:
+    helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
+type: Opaque
 ---
 # Source: quorate/templates/config.yaml
 apiVersion: v1
@@ -797,7 +818,8 @@ spec:
 ---
 # Source: quorate/templates/admissionpolicy.yaml
 # Without this policy, any account that can write ConfigMaps and Leases in this namespace (such as an operator that
-# uses leader election) could change the cluster record and take control of the membership.
+# uses leader election) could change the cluster record and take control of the membership. The policy also limits
+# what the agents create, which RBAC cannot do.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -820,18 +842,30 @@ spec:
         apiVersions: ["*"]
         resources: [leases]
         operations: [CREATE, UPDATE, DELETE]
+      - apiGroups: [""]
+        apiVersions: ["*"]
+        resources: [secrets]
+        operations: [CREATE, UPDATE]
   # The name is taken from the object, since a request that deletes a collection has none.
   matchConditions:
-    - name: record-or-authority
+    - name: the-agents-or-record-or-authority
       expression: >-
+        request.userInfo.username == 'system:serviceaccount:ns:q' || (request.resource.resource != 'secrets' &&
         (request.operation == 'DELETE' ? oldObject : object).metadata.name ==
-        (request.resource.resource == 'leases' ? 'q-authority' : 'q-record')
-    - name: not-the-agents
-      expression: request.userInfo.username != 'system:serviceaccount:ns:q'
+        (request.resource.resource == 'leases' ? 'q-authority' : 'q-record'))
+  variables:
+    - name: isAgent
+      expression: request.userInfo.username == 'system:serviceaccount:ns:q'
   validations:
+    - expression: >-
+        !variables.isAgent || request.operation != 'CREATE' || (request.resource.resource == 'secrets'
+        ? object.metadata.name in ["q-etcd-certs","q-client-vcluster"] && object.type != 'kubernetes.io/service-account-token'
+        : object.metadata.name in ['q-record', 'q-authority'])
+      message: the agents of ns/q may create only their own objects, and no token
+      reason: Forbidden
     # Users may delete both objects to start over, and Kubernetes' controllers must be able to empty a deleted namespace.
     - expression: >-
-        request.operation == 'DELETE' && (!request.userInfo.username.startsWith('system:serviceaccount:') ||
+        variables.isAgent || request.operation == 'DELETE' && (!request.userInfo.username.startsWith('system:serviceaccount:') ||
         request.userInfo.username.startsWith('system:serviceaccount:kube-system:'))
       message: only the agents of ns/q may write this object; to restore a namespace, set quorate.admissionPolicy.enabled to false first
       reason: Forbidden

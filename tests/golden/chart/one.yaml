@@ -89,6 +89,25 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: quorate-0.1.0
 ---
+# Source: quorate/templates/secrets.yaml
+apiVersion: v1
+kind: Secret
+metadata:
+  name: q-etcd-certs
+  namespace: "ns"
+  labels:
+    app.kubernetes.io/name: quorate
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: quorate-0.1.0
+    quorate/agents: q
+  annotations:
+    helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
+type: Opaque
+---
 # Source: quorate/templates/config.yaml
 apiVersion: v1
 kind: ConfigMap
@@ -201,14 +220,11 @@ rules:
       - q-7
       - q-8
     verbs: [patch]
-  # The CA that signs etcd's certificates. In a CA rotation, the agents change it.
+  # The CA that signs etcd's certificates, the key that signs backups, and the certificates of clients.
   - apiGroups: [""]
     resources: [secrets]
-    resourceNames: [q-etcd-certs]
+    resourceNames: ["q-etcd-certs"]
     verbs: [get, list, watch, update]
-  - apiGroups: [""]
-    resources: [secrets]
-    verbs: [create]
 ---
 # Source: quorate/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1

@@ -1,11 +1,33 @@
 # Differences from one.yaml.
 # Role q:
-#      verbs: [create]
-# +  # The key that signs backups, and the credentials of their store.
+#      resources: [secrets]
+# -    resourceNames: ["q-etcd-certs"]
+# +    resourceNames: ["q-etcd-certs","q-backup-key"]
+#      verbs: [get, list, watch, update]
+# +  # The credentials of the backup's store.
 # +  - apiGroups: [""]
 # +    resources: [secrets]
-# +    resourceNames: [q-backup-key, "s3-key"]
+# +    resourceNames: ["s3-key"]
 # +    verbs: [get, list, watch]
+---
+# Source: quorate/templates/secrets.yaml
+apiVersion: v1
+kind: Secret
+metadata:
+  name: q-backup-key
+  namespace: "ns"
+  labels:
+    app.kubernetes.io/name: quorate
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: quorate-0.1.0
+    quorate/agents: q
+  annotations:
+    helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
+type: Opaque
 ---
 # Source: quorate/templates/config.yaml
 apiVersion: v1

@@ -118,6 +118,11 @@ func ofObjects() []*Thing {
 	ofAgents := func(name, what, source, objects string) *Thing {
 		return &Thing{name: name, what: what, source: source, machinesMax: 1, apply: eachRuns("k delete " + objects)}
 	}
+	filledByAgents := func(name, what, source, secret, words string) *Thing {
+		return &Thing{name: name, what: what, source: source, words: words, machinesMax: 1,
+			apply: eachRuns("k delete secret " + secret),
+			undo:  script("k get secret " + secret + " || k create secret generic " + secret)}
+	}
 	deleteConfig := ofChart("delete-config", "the ConfigMap with the settings is missing",
 		"openshift/cluster-etcd-operator#513", "configmap/db-config", `db-config`)
 	deleteConfig.needsOwnChart = true
@@ -131,11 +136,12 @@ func ofObjects() []*Thing {
 		ofChart("delete-account", "the ServiceAccount is missing", "zalando/postgres-operator#433",
 			"serviceaccount/db", `service ?account[^:/]`),
 		deleteConfig,
-		ofAgents("delete-authority", "the Secret with the CA is deleted", "cozystack/cozystack#671", "secret/db-etcd-certs"),
+		filledByAgents("delete-authority", "the Secret with the CA is deleted", "cozystack/cozystack#671",
+			"db-etcd-certs", `create secret generic db-etcd-certs`),
 		ofAgents("prune-record", "a GitOps tool prunes the cluster record", "argoproj/argo-cd#5792",
 			"configmap/db-record"),
-		ofAgents("prune-backup-key", "a GitOps tool prunes the key that signs the backup", "argoproj/argo-cd#5792",
-			"secret/db-backup-key"),
+		filledByAgents("prune-backup-key", "a GitOps tool prunes the key that signs the backup",
+			"argoproj/argo-cd#5792", "db-backup-key", `create secret generic db-backup-key`),
 	}
 }
 

@@ -125,7 +125,7 @@ func (n *Namespace) start(r *Round) {
 	r.log("namespace %s", n.name)
 	err := n.do(`mkdir --mode 777 "$STORE"
 		install
-		k rollout status statefulset/db; k wait --for create secret/db-client-shop --timeout 3m
+		k rollout status statefulset/db; k wait --for 'jsonpath={.data}' secret/db-client-shop --timeout 3m
 		for file in ca.crt tls.crt tls.key; do
 			k get secret db-client-shop --template "{{index .data \"$file\" | base64decode}}" >client/$file; done`)
 	if err != nil {

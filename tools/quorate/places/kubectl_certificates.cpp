@@ -1,7 +1,8 @@
 // KubectlRemote::ca_store(): each pod has its own certificates, and the CA is in a Secret.
-#include "adapters/base/base64.hpp"
+#include "adapters/clock/clock.hpp"
 #include "adapters/json/field.hpp"
 #include "adapters/json/text.hpp"
+#include "adapters/kube/backup_secrets.hpp"
 #include "adapters/kube/pki.hpp"
 #include "adapters/pki/signing_key.hpp"
 #include "tools/quorate/places/by_kubectl.hpp"
@@ -74,14 +75,7 @@ class CaSecret final : public CaStore {
                                 const Operation& rollout) override {
         if (!needs_restarts())
             return failure_of(FailureCause::refusal, "the cluster is paused; resume it first");
-        const std::string text =
-            QUORATE_TRY(cluster_.kubectl({"get", "secret", cluster_.name() + "-backup-key",
-                                          "--ignore-not-found", "--output", "json"}));
-        if (nlohmann::json secret = json_in(text); secret.is_object()) {
-            secret["data"][pki::signing_key_file] =
-                to_base64(QUORATE_TRY(pki::new_signing_key()).pem);
-            QUORATE_TRY(cluster_.kubectl({"replace", "--filename", "-"}, json_line(secret)));
-        }
+        QUORATE_TRY(replace_signing_key());
         return request_operation(remote_, rollout);
     }
     std::string left_after_lock_out() const override {
@@ -97,6 +91,22 @@ class CaSecret final : public CaStore {
     }
 
   private:
+    Result<void> replace_signing_key() const {
+        const std::string name = kube::backup_key_secret_of({cluster_.name(), ""}).name;
+        nlohmann::json secret = json_in(QUORATE_TRY(
+            cluster_.kubectl({"get", "secret", name, "--ignore-not-found", "--output", "json"})));
+        if (!secret.is_object()) {
+            if (QUORATE_TRY(remote_.status()).backup.signing_key.empty()) return {};
+            return failure_of(FailureCause::refusal,
+                              "nothing was changed: the Secret of the key that signs backups is "
+                              "missing; run kubectl create secret generic " +
+                                  name + cluster_.spoken().flags + ", and wait a minute");
+        }
+        secret["data"] = kube::data_of(
+            QUORATE_TRY(pki::next_signing_key(kube::signing_key_in(secret), clock::wall())));
+        QUORATE_TRY(cluster_.kubectl({"replace", "--filename", "-"}, json_line(secret)));
+        return {};
+    }
     std::string restart_of_vcluster() const {
         const std::string what = " statefulset/" + cluster_.name() + cluster_.spoken().flags;
         return "restart it: kubectl rollout restart" + what + " && kubectl rollout status" + what;
