@@ -69,6 +69,12 @@ static bool ca_is_foreign(const std::filesystem::path& dir) {
            });
 }
 
+// A lock-out that was cancelled is repeated, not continued as a rotation.
+static bool is_locking_out(const std::filesystem::path& dir) {
+    const auto ca = pki::read_ca(dir);
+    return ca && *ca && (*ca)->lock_out != 0;
+}
+
 static pki::Stage ca_stage_in(const std::filesystem::path& dir) {
     const auto ca = pki::read_ca(dir);
     return ca && *ca ? pki::stage_of(**ca) : pki::Stage::settled;
@@ -102,16 +108,18 @@ void Certificates::check() {
                 renewed = tl::unexpected(validity.error());
             }
         }
-        return std::function<void()>([this, renewed = std::move(renewed), found = std::move(found),
-                                      stamped = std::move(stamped), clients,
-                                      foreign = ca_is_foreign(spec.dir),
-                                      stage = ca_stage_in(spec.dir)] {
-            if (!check_is_outdated_) ca_stage_ = stage;
-            client_failure_ = clients ? "" : clients.error().where + ": " + clients.error().what;
-            stamps_ = stamped;
-            ca_is_foreign_ = foreign;
-            checked(renewed, found);
-        });
+        return std::function<void()>(
+            [this, renewed = std::move(renewed), found = std::move(found),
+             stamped = std::move(stamped), clients, foreign = ca_is_foreign(spec.dir),
+             stage = ca_stage_in(spec.dir), locks_out = is_locking_out(spec.dir)] {
+                is_locking_out_ = locks_out;
+                if (!check_is_outdated_) ca_stage_ = stage;
+                client_failure_ =
+                    clients ? "" : clients.error().where + ": " + clients.error().what;
+                stamps_ = stamped;
+                ca_is_foreign_ = foreign;
+                checked(renewed, found);
+            });
     });
 }
 
@@ -185,6 +193,8 @@ Finding Certificates::problem() const {
 }
 
 NextStep Certificates::unfinished_rotation(const std::vector<std::string>& etcd_trusts) const {
+    if (is_locking_out_ && ca_stage_)
+        return {"a lock-out is unfinished, and the old CA is still trusted; run it again"};
     if (ca_stage_ == pki::Stage::next_is_trusted)
         return {"the CA rotation is unfinished, and the old CA still signs; continue it",
                 rotate_ca()};

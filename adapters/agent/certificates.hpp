@@ -79,6 +79,7 @@ class Certificates {
     bool ca_is_foreign_ = false;
     std::optional<pki::Stage> ca_stage_;
     bool check_is_outdated_ = false;  // the last one began before forget_ca_stage()
+    bool is_locking_out_ = false;
     bool renewal_needs_person_ = false;
     std::string complained_;
     std::string client_failure_;  // why a named client was not renewed; empty: all were

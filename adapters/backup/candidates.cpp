@@ -147,8 +147,9 @@ std::string describe(const Undecided& undecided, store::ObjectStore& store, cons
                 return !listed.snapshots[one].replaced_keys.empty();
             });
             if (has_new_key && request.signers.empty())
-                return "has backups of several clusters or keys, as after a lock-out: " + all +
-                       "; add --signed-by with the key that quorate status has shown last";
+                return "has backups of several keys, as after a lock-out; add --signed-by with the "
+                       "last key that quorate status has shown. To see all, run quorate backup "
+                       "list --verbose";
             return "has backups of several clusters: " + all + choose +
                    (has_fork ? ". A cluster that was restored includes the past before that" : "");
         }
@@ -175,10 +176,10 @@ std::string describe(const Undecided& undecided, store::ObjectStore& store, cons
         case Undecided::Why::other_successor: {
             const std::string& key = listed.snapshots[undecided.candidates.back()].signer;
             const Manifest& chosen = listed.snapshots[undecided.candidates.front()];
-            return "has backups which say that a lock-out has replaced the key of --signed-by; "
-                   "if " +
-                   key + " is yours, give that key instead. To use " + chosen.name +
-                   " although a thief may have signed it, add --timeline " +
+            return "has backups which say that " + key + " has replaced the key of " + chosen.name +
+                   "; if that is the last key that quorate status has shown, give it alone with "
+                   "--signed-by. To use this snapshot although a thief may have signed it, add "
+                   "--timeline " +
                    timeline_text(chosen.origin.etcd_cluster);
         }
     }

@@ -43,7 +43,9 @@ ContinuousBackup::ContinuousBackup(ContinuousBackupOptions options, const Spool&
       drill_(drill),
       report_(report),
       stop_requested_(stop_requested),
-      former_(spool.noted_for(options_.store)) {}
+      former_(spool.noted_for(options_.store)) {
+    if (former_) last_signer_ = former_->snapshot.signer;
+}
 
 void ContinuousBackup::back_up() {
     BackupRunSettings settings = options_.rules;
@@ -133,7 +135,7 @@ std::optional<BackupOutcome> ContinuousBackup::carry_out(BackupTask task) {
         case BackupTask::note_drill:
             return start(task, note_drill());
         case BackupTask::drill:
-            drill_.begin(tail_->snapshot().name,
+            drill_.begin(tail_->snapshot().name, tail_->snapshot().origin.etcd_cluster,
                          room_for(2 * tail_->snapshot().db_size + room_for_wal));
             return std::nullopt;
     }
@@ -288,6 +290,7 @@ BackupOutcome ContinuousBackup::follow(Tail tail) {
     tail_ = std::move(tail);
     stored_ = tail_->written();
     const Manifest& snapshot = tail_->snapshot();
+    last_signer_ = snapshot.signer;
     RunProgress& progress = report_.progress;
     progress.snapshot = snapshot.name;
     progress.snapshot_at = snapshot.taken_at;
@@ -361,6 +364,7 @@ ContinuousBackup::Work ContinuousBackup::look_up() {
 }
 
 ContinuousBackup::Work ContinuousBackup::take_snapshot() {
+    source_.protection.has_endorsed = last_signer_ == source_.protection.signing_key.public_key;
     return [this, source = source_, differs_at = differs_at_]() -> Conclusion {
         etcd::Client& client = *source.member.client;
         const auto workplace = room_for(client.status(member_deadline).db_size.value);

@@ -92,10 +92,11 @@ class ContinuousBackup final : public BackupPorts {
 
     std::unique_ptr<store::ObjectStore> store_;  // the first send_spool that succeeds has opened it
     Source source_;
-    Tail tail_;                        // null: no chain is followed
-    Tail next_tail_;                   // that waits for the switch
-    Revision stored_;                  // the store has taken the changes of `tail_` up to here
-    bool is_resumed_ = false;          // `tail_` goes on from the spool, without the store's word
+    std::string last_signer_;  // of a snapshot that this writer knows to have been in the store
+    Tail tail_;                // null: no chain is followed
+    Tail next_tail_;           // that waits for the switch
+    Revision stored_;          // the store has taken the changes of `tail_` up to here
+    bool is_resumed_ = false;  // `tail_` goes on from the spool, without the store's word
     bool spool_is_unchecked_ = false;  // it may hold changes of such a chain
     // The member has other changes than the store at this revision; zero: not known to.
     HistoryPosition differs_at_;

@@ -60,7 +60,8 @@ void Drill::succeeded_earlier(Instant at) {
     next_ = next_time(*schedule_, std::min(at, clock::wall()));
 }
 
-void Drill::begin(const std::string& name, const Result<std::filesystem::path>& workplace) {
+void Drill::begin(const std::string& name, ClusterId timeline,
+                  const Result<std::filesystem::path>& workplace) {
     snapshot_ = name;
     const auto fail_with = [this](const Failure& failure) {
         exit_ = ChildExit{.status = static_cast<int>(Exit::failed), .last_line = text_of(failure)};
@@ -69,7 +70,8 @@ void Drill::begin(const std::string& name, const Result<std::filesystem::path>& 
     workplace_ = *workplace;
     process::Spec spec;
     spec.program = own_program();
-    spec.arguments = {"backup", "verify", place_, name};
+    // With the timeline, no other writer's word that the key was replaced stops the drill.
+    spec.arguments = {"backup", "verify", place_, name, "--timeline", timeline_text(timeline)};
     if (!etcd_.empty()) spec.arguments.insert(spec.arguments.end(), {"--etcd", etcd_});
     spec.environment = whole_environment();
     std::erase_if(spec.environment,

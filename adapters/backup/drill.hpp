@@ -39,7 +39,8 @@ class Drill {
 
     void succeeded_earlier(Instant at);
     // `workplace`: a directory with room for two copies of the database, or why there is none.
-    void begin(const std::string& name, const Result<std::filesystem::path>& workplace);
+    void begin(const std::string& name, ClusterId timeline,
+               const Result<std::filesystem::path>& workplace);
     // Returns each end once: done, failed, or unrestorable. Warns unless it is done.
     std::optional<BackupOutcome> ended();
 

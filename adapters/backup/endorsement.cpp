@@ -64,7 +64,8 @@ Result<void> endorse(store::ObjectStore& store, const Listed& listed, const std:
         nlohmann::json json = {{"signer", snapshot.written_by()},
                                {"signature", snapshot.signature},
                                {"pieces", nlohmann::json::object()}};
-        for (const Piece& piece : pieces_of(listed.objects, snapshot)) {
+        // Not only those in a row: one that covers others may be a forgery that fails here.
+        for (const Piece& piece : all_pieces_of(listed.objects, snapshot)) {
             const auto sha256 = piece.sha256.empty() ? verify_stored(store, piece) : piece.sha256;
             if (sha256)
                 json["pieces"][piece.object] = *sha256;
@@ -98,7 +99,7 @@ Result<void> apply_endorsements(store::ObjectStore& store, const std::vector<std
             listed.damaged.push_back(endorsement.error());
             continue;
         }
-        snapshot.replaced_keys.push_back(std::exchange(snapshot.signer, *key));
+        snapshot.replaced_keys = {std::exchange(snapshot.signer, *key)};
         snapshot.endorsement = std::move(*endorsement);
         Revision reach = snapshot.content.revision;
         for (const auto& [object, sha256] : snapshot.endorsement->pieces)

@@ -173,7 +173,8 @@ Result<std::vector<StoredBackup>> survey(store::ObjectStore& store, const Protec
             "the store");
     const pki::SigningKey& key = protection.signing_key;
     if (const auto former = key_to_endorse(key.public_key, key.replaced_keys,
-                                           clock::wall() - key.made_at, stored_backups(*listed))) {
+                                           clock::wall() - key.made_at, stored_backups(*listed));
+        former && !protection.has_endorsed) {
         QUORATE_TRY(apply_endorsements(store, {*former}, *listed));
         QUORATE_TRY(endorse(store, *listed, *former, key));
         listed = QUORATE_TRY(list_snapshots(store));

@@ -43,6 +43,8 @@ struct Protection {
     // The text of a pki::ClusterIdentity, which is stored with each snapshot; empty: none. Needs
     // recipients.
     std::string identity = {};
+    // The writer knows that its key has signed a snapshot in this store, whatever the store shows.
+    bool has_endorsed = false;
 };
 
 // The member's own hash of its content, which the snapshot was found to have as well.

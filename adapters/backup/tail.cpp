@@ -296,7 +296,8 @@ std::optional<Piece> piece_of(const std::string& object, const std::string& snap
     return piece;
 }
 
-std::vector<Piece> pieces_of(const std::vector<store::Object>& objects, const Manifest& snapshot) {
+std::vector<Piece> all_pieces_of(const std::vector<store::Object>& objects,
+                                 const Manifest& snapshot) {
     std::vector<Piece> all;
     for (const store::Object& object : objects_of(snapshot.name, objects))
         if (auto piece = piece_of(object.name, snapshot.name);
@@ -309,6 +310,11 @@ std::vector<Piece> pieces_of(const std::vector<store::Object>& objects, const Ma
             }
             all.push_back(std::move(*piece));
         }
+    return all;
+}
+
+std::vector<Piece> pieces_of(const std::vector<store::Object>& objects, const Manifest& snapshot) {
+    std::vector<Piece> all = all_pieces_of(objects, snapshot);
     std::sort(all.begin(), all.end(), [](const Piece& a, const Piece& b) {
         return std::pair(a.last, a.complete_at) < std::pair(b.last, b.complete_at);
     });
@@ -432,7 +438,8 @@ bool has_piece_after(Revision revision, const std::vector<store::Object>& object
                      const Manifest& snapshot) {
     return std::ranges::any_of(objects_of(snapshot.name, objects), [&](const auto& object) {
         const auto piece = piece_of(object.name, snapshot.name);
-        return piece && piece->last > revision;
+        return piece && piece->last > revision &&
+               (!snapshot.endorsement || snapshot.endorsement->pieces.contains(object.name));
     });
 }
 

@@ -41,6 +41,10 @@ Result<std::uint64_t> write_piece(store::ObjectStore& store, const Manifest& sna
 // after an encrypted snapshot. It ends before the first revision that is missing.
 std::vector<Piece> pieces_of(const std::vector<store::Object>& objects, const Manifest& snapshot);
 
+// The same in any order, with those that others cover and those after a hole.
+std::vector<Piece> all_pieces_of(const std::vector<store::Object>& objects,
+                                 const Manifest& snapshot);
+
 // nullopt: the object is no piece of the snapshot with this name.
 std::optional<Piece> piece_of(const std::string& object, const std::string& snapshot);
 

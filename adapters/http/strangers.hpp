@@ -42,10 +42,10 @@ class Strangers {
     // A server that is locked out was known too.
     static constexpr Span exemption_lasts = seconds(30);
     // A machine that waits to join calls five times a second.
-    static constexpr Span each_period = milliseconds(50);
-    static constexpr int each_burst = 64;
-    static constexpr Span all_period = milliseconds(10);
-    static constexpr int all_burst = 256;
+    static constexpr Span each_period = milliseconds(100);
+    static constexpr int each_burst = 32;
+    static constexpr Span all_period = milliseconds(50);
+    static constexpr int all_burst = 96;
 
     std::map<std::string, Instant> exempt_until_;
     std::map<std::string, Instant> rested_at_;  // from then on an address has its whole burst

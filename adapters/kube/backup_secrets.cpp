@@ -1,5 +1,7 @@
 #include "adapters/kube/backup_secrets.hpp"
 
+#include <algorithm>
+
 #include "adapters/base/base64.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/json/field.hpp"
@@ -49,8 +51,7 @@ Result<void> ensure_backup_key(const Client& client, const Names& names,
                 to_text(resource));
         const auto key =
             QUORATE_TRY(own.pem.empty() ? pki::new_signing_key() : Result<pki::SigningKey>(own));
-        answer = fill_secret(client, resource, names, *answer, "Opaque", {{"data", data_of(key)}},
-                             deadline);
+        answer = fill_secret(client, resource, names, *answer, {{"data", data_of(key)}}, deadline);
     }
     if ((!answer || !answer->ok()) && !own.pem.empty()) return {};
     if (!answer) return tl::unexpected(answer.error());
@@ -58,6 +59,13 @@ Result<void> ensure_backup_key(const Client& client, const Names& names,
     if (!answer->ok()) return tl::unexpected(failure_of(*answer, resource));
     const auto shared =
         QUORATE_TRY(pki::parse_signing_key(signing_key_in(answer->body), to_text(resource)));
+    // The Secret is an old copy, or was filled from a volume that has missed a lock-out.
+    if (std::ranges::count(own.replaced_keys, shared.public_key) > 0) {
+        answer->body["data"] = data_of(own);
+        std::ignore =
+            client.replace(resource, answer->body, deadline);  // the next call tries again
+        return {};
+    }
     return shared.pem == own.pem ? Result<void>() : replace_file(file, shared.pem);
 }
 

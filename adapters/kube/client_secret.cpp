@@ -55,10 +55,9 @@ Result<void> ensure_client_secret(const Client& client, const Names& names, cons
     secret["data"]["ca.crt"] = to_base64(wanted.cas);
     secret["data"]["tls.crt"] = to_base64(wanted.certificate);
     secret["data"]["tls.key"] = to_base64(wanted.key);
-    const auto written =
-        QUORATE_TRY(lacks_data(found) ? fill_secret(client, resource, names, found,
-                                                    "kubernetes.io/tls", secret, deadline)
-                                      : client.replace(resource, secret, deadline));
+    const auto written = QUORATE_TRY(
+        lacks_data(found) ? fill_secret(client, resource, names, found, secret, deadline)
+                          : client.replace(resource, secret, deadline));
     if (written.status == 404) return tl::unexpected(missing_secret(resource));
     if (written.ok() || written.status == 409) return {};  // 409: another agent was first
     return tl::unexpected(failure_of(written, resource));

@@ -15,16 +15,18 @@ bool lacks_data(const Answer& found) {
 }
 
 bool is_own_secret(const Json& secret, const Names& names) {
-    return text_field(secret, agents_label) == names.statefulset;
+    const bool is_created_by_agents =
+        text_field(secret, "/metadata/labels/app.kubernetes.io~1managed-by") == "quorate" &&
+        text_field(secret, "/metadata/labels/app.kubernetes.io~1instance") == names.statefulset;
+    return is_created_by_agents || text_field(secret, agents_label) == names.statefulset;
 }
 
 Result<Answer> fill_secret(const Client& client, const Resource& resource, const Names& names,
-                           const Answer& found, const char* type, const Json& content,
-                           Span deadline) {
+                           const Answer& found, const Json& content, Span deadline) {
     Json secret = found.ok() ? found.body
                              : Json{{"apiVersion", "v1"},
                                     {"kind", "Secret"},
-                                    {"type", type},
+                                    {"type", "Opaque"},
                                     {"metadata", metadata_of(resource, names)}};
     secret.merge_patch(content);
     // A person may have created it, in the place of one that a release of Helm lists.

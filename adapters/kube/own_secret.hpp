@@ -1,6 +1,6 @@
 // The Secrets whose data the agents write. The chart creates them empty, because an account that
 // may create Secrets can get the token of any ServiceAccount of its namespace. The agents create
-// one only where they have that right anyway, or an admission policy limits it (docs/security.md).
+// one only where they have that right anyway (docs/security.md).
 #pragma once
 
 #include "adapters/kube/client.hpp"
@@ -18,8 +18,7 @@ bool is_own_secret(const Json& secret, const Names& names);
 // data. `content`: the fields of the Secret to set, at least `data`. Status 404: the agents may not
 // create it.
 Result<Answer> fill_secret(const Client& client, const Resource& resource, const Names& names,
-                           const Answer& found, const char* type, const Json& content,
-                           Span deadline);
+                           const Answer& found, const Json& content, Span deadline);
 
 // For that status 404, with the next step.
 Failure missing_secret(const Resource& resource);

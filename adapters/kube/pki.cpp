@@ -123,8 +123,7 @@ Result<CaPlace> ensure_ca(const Client& client, const Names& names, const fs::pa
         if (!own) QUORATE_TRY(may_make_ca(client, names, deadline));
         // If the Secret was lost, it is created again from the CA on this volume.
         const auto ca = QUORATE_TRY(own ? Result<Ca>(*own) : pki::make_ca());
-        answer = fill_secret(client, resource, names, *answer, "Opaque", {{"data", data_of(ca)}},
-                             deadline);
+        answer = fill_secret(client, resource, names, *answer, {{"data", data_of(ca)}}, deadline);
         if (answer && answer->status == 404 && own) return CaPlace::only_on_volumes;
         if (answer && answer->status == 404)
             return unavailable(missing_secret(resource).what, to_text(resource));
@@ -139,8 +138,7 @@ Result<bool> restore_ca(const Client& client, const Names& names, const Ca& ca, 
     const Resource resource = ca_secret_of(names);
     auto answer = client.get(resource, Read::quorum, deadline);
     if (answer && lacks_data(*answer))
-        answer = fill_secret(client, resource, names, *answer, "Opaque", {{"data", data_of(ca)}},
-                             deadline);
+        answer = fill_secret(client, resource, names, *answer, {{"data", data_of(ca)}}, deadline);
     const auto in_secret = QUORATE_TRY(ca_from(answer, resource));
     if (!in_secret) return unavailable(missing_secret(resource).what, to_text(resource));
     return *in_secret == ca;

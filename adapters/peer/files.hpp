@@ -14,6 +14,8 @@ struct ServerKeys {
     std::filesystem::path admissions = {};  // pki::ServerIdentity::certificates of this server
     // The present list; empty if it cannot be read. It is called on any thread.
     std::function<consensus::KeyList()> list = {};
+    // Whether a server was last seen at this IP address. It is called on one thread.
+    std::function<bool(const std::string& address)> has_address = {};
 };
 
 struct Files {

@@ -104,7 +104,8 @@ struct Server::Running {
                                  .body_max = report_size_max,
                                  .kept = connection_age_max,
                                  .tls = [this] { return tls().value_or(nullptr); },
-                                 .is_known = std::bind_front(&Running::has_listed_key, this)});
+                                 .is_known = std::bind_front(&Running::has_listed_key, this),
+                                 .is_expected = pem.server_keys().has_address});
         if (!started)
             return unavailable("cannot listen for other agents: " + started.error().what +
                                    "; stop the program that uses this address",

@@ -201,13 +201,22 @@ peer::ServerKeys server_keys_of(const machine::Layout& layout) {
         std::vector<FileStamp> stamps;
         consensus::KeyList list;
     };
-    return {layout.admissions(), [file = layout.key_list(), cached = std::make_shared<Cached>()] {
+    const auto has_address = [layout, stamps = std::vector<FileStamp>(),
+                              known = consensus::Addresses()](const std::string& address) mutable {
+        const std::vector<FileStamp> now = stamps_of({layout.server()});
+        if (std::exchange(stamps, now) != now)
+            known = read_local_server(layout).value_or(LocalServer()).addresses;
+        return std::ranges::any_of(known, [&](const auto& one) { return one.second == address; });
+    };
+    return {layout.admissions(),
+            [file = layout.key_list(), cached = std::make_shared<Cached>()] {
                 const std::lock_guard lock(cached->mutex);
                 const std::vector<FileStamp> stamps = stamps_of({file});
                 if (std::exchange(cached->stamps, stamps) != stamps || cached->list.keys.empty())
                     cached->list = read_key_list(file);
                 return cached->list;
-            }};
+            },
+            has_address};
 }
 
 Result<pki::ServerIdentity> read_identity(const machine::Layout& layout) {

@@ -71,6 +71,7 @@ struct LockOut {
     std::vector<ServerId> untrusted;  // empty: no listed server is affected
     WriteFiles files;                 // without a token
     Operation restarts;
+    std::uint64_t random = 0;  // decides the numbers of later admissions
 };
 
 using Change = std::variant<Read, WriteRecord, AcquireLease, RenewLease, ReleaseLease, SetDesired,

@@ -20,6 +20,7 @@ Standing standing_of(Ordinal replica, const KeyChain& chain, const KeyList& list
         if (has_key(list, chain[i].key))
             return i == 0 ? Standing::unlisted : Standing::admitted_later;
         if (chain[i].admission <= list.admissions) break;
+        if (chain[i].admission - list.admissions > admissions_missed_max) break;
     }
     return Standing::unlisted;
 }

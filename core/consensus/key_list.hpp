@@ -25,6 +25,10 @@ struct KeyList {
     bool operator==(const KeyList&) const = default;
 };
 
+// How many admissions a list may have missed. A listed thief can have any number signed, but not
+// one in each such range, and a lock-out moves the list to a random one.
+inline constexpr std::uint64_t admissions_missed_max = 1 << 10;
+
 struct AdmittedKey {
     ServerKey key;
     std::uint64_t admission = 0;  // as the next key of its chain has signed it; 0: none has

@@ -8,9 +8,11 @@
 namespace quorate::consensus {
 namespace {
 
-// If all disks have gone back, a key that was admitted since has a number beyond the list's, and
-// counts as admitted later. A lock-out ends that too.
-constexpr std::uint64_t admissions_skipped = 1 << 20;
+// A key with a number just beyond the list's counts as admitted later. It has one if all disks have
+// gone back, or if a thief had it signed.
+std::uint64_t admissions_skipped(std::uint64_t random) {
+    return (std::uint64_t{1} << 20) + (random >> 16);
+}
 
 std::optional<Refused> other_work_in(const std::optional<ClusterRecord>& record) {
     if (!record || !is_founded(*record))
@@ -37,9 +39,10 @@ std::optional<Refused> lock_out(const LockOut& change, SharedState& state) {
         return Refused{Refusal::conflict, "another server has changed the shared files"};
     SharedState next = state;
     for (const ServerId id : change.untrusted) {
+        const auto server = server_with_id(next, id);
+        if (!server) return Refused{Refusal::conflict, "the list of servers has just changed"};
         if (auto refusal = remove({id}, next)) return refusal;
-        if (const auto server = server_with_id(next, id))
-            next.servers[server->replica].is_untrusted = true;
+        next.servers[server->replica].is_untrusted = true;
     }
     for (const auto& [replica, server] : next.servers)
         if (!server.is_untrusted && !next.desired.includes(replica))
@@ -47,7 +50,7 @@ std::optional<Refused> lock_out(const LockOut& change, SharedState& state) {
                            "server " + server.name +
                                " is still being removed, and would get the "
                                "new secrets; name it in this command, or wait"};
-    next.admissions += admissions_skipped;
+    next.admissions += admissions_skipped(change.random);
     next.files = change.files.files;
     ++next.files_revision;
     next.record->operation = change.restarts;
@@ -59,6 +62,7 @@ std::optional<Refused> lock_out(const LockOut& change, SharedState& state) {
 
 KeyList keys_that_stay(const LockOut& change, const Acceptor& own) {
     KeyList staying = trusted_keys(own.accepted->state);
+    staying.admissions = UINT64_MAX;  // so no key counts as admitted later
     for (const ServerId id : change.untrusted)
         if (const auto server = server_with_id(own.accepted->state, id))
             staying.keys.erase(server->replica);

@@ -229,6 +229,10 @@ bool Participant::upkeep_is_due() const {
 bool Participant::step() {
     if (!round_) {
         if (requests_.empty() || now_ < begin_at_) return false;
+        if (const auto refusal = check_lock_out_may_begin()) {
+            is_proposed_ ? end_request(Unknown{refusal->text}) : end_request(*refusal);
+            return true;
+        }
         // Agents of a minority would only overtake each other's rounds, and a give-up's round.
         if (!quorum_is_in_reach() &&
             !std::holds_alternative<GiveUpAcceptors>(requests_.front().change)) {
@@ -236,10 +240,6 @@ bool Participant::step() {
             return true;
         }
         if (yields_to_another()) return false;
-        if (const auto refusal = check_lock_out_may_begin()) {
-            is_proposed_ ? end_request(Unknown{refusal->text}) : end_request(*refusal);
-            return true;
-        }
         begin_round();
     }
     count(acceptor_);
@@ -250,7 +250,8 @@ bool Participant::step() {
 // Refuses before any server has promised to do without the others.
 std::optional<Refused> Participant::check_lock_out_may_begin() const {
     const auto* change = std::get_if<LockOut>(&requests_.front().change);
-    if (change == nullptr || has_begun(*change, acceptor_.accepted->state)) return std::nullopt;
+    if (change == nullptr || !acceptor_.accepted || has_begun(*change, acceptor_.accepted->state))
+        return std::nullopt;
     const auto& promised = acceptor_.promised_keys;
     if (promised && !(has_asked_for_keys_ && promised->ballot.proposer == entropy_))
         return Refused{Refusal::conflict, "the servers are agreeing on another lock-out"};
@@ -280,8 +281,7 @@ void Participant::begin_round() {
 // For a round that would begin a lock-out with the state `next`.
 std::optional<Refused> Participant::check_promised_keys(const SharedState& next) const {
     const std::optional<KeyList>& staying = round_->staying;
-    if (!staying || staying->keys != trusted_keys(next).keys ||
-        staying->admissions != round_->highest->state.admissions)
+    if (!staying || staying->keys != trusted_keys(next).keys)
         return Refused{Refusal::conflict, "the list of servers has just changed"};
     return check_all_answer(*staying, round_->agreeing, *round_->highest);
 }

@@ -144,6 +144,7 @@ class RobbedCluster {
 
     void steal() {
         stolen_ = pick(staying());
+        stolen_admissions_ = newest_.state.admissions;
         stolen_token_revision_ = newest_.state.files_revision;
         print("the thief has the disk of " + name_of(*stolen_));
         if (below(3) != 0) return;
@@ -157,7 +158,8 @@ class RobbedCluster {
         const ServerId thief = machines_[*stolen_].name.id;
         LockOut change{{},
                        {newest_.state.files_revision, {{"token", ""}}},
-                       {OperationId{++last_id_}, {}, OperationStage::open, "", "", Rollout{}}};
+                       {OperationId{++last_id_}, {}, OperationStage::open, "", "", Rollout{}},
+                       below(UINT64_MAX)};
         if (server_with_id(newest_.state, thief)) change.untrusted = {thief};
         // The moments in which a lock-out is agreed are few among all.
         if (has_faults_ && below(2) == 0)
@@ -326,19 +328,27 @@ class RobbedCluster {
 
     // ---- the thief
 
-    // With its own key, or with one that it has admitted itself, under a number that is to come.
-    KeyChain chain_of_thief(bool has_new_key) const {
-        KeyChain chain = machines_[*stolen_].chain;
-        if (has_new_key) chain.insert(chain.begin(), {ServerKey{"thief"}, std::uint64_t{1} << 40});
-        return chain;
+    // The first is its own. Then one with a key that it has admitted itself, and those for which
+    // it had a server sign a false number, while it could still change that server's list.
+    std::vector<KeyChain> chains_of_thief() const {
+        std::vector<KeyChain> all(2, machines_[*stolen_].chain);
+        all[1].insert(all[1].begin(), {ServerKey{"thief"}, newest_.state.admissions + 1});
+        if (!is_locked_out_) return all;
+        for (const std::uint64_t ahead : {0U, 1U << 20, 1U << 31}) {
+            all.push_back(machines_[staying().front()].chain);
+            all.back().insert(all.back().begin(),
+                              {all[0].front().key, stolen_admissions_ + ahead + 1});
+        }
+        return all;
     }
 
     void listen(std::size_t m, const Message& message) {
         const Proposal* proposal = proposal_in(message);
         if (proposal == nullptr || proposal->state.files.front().text != "new") return;
-        for (Ordinal claimed{0}; claimed.value < limits::replicas_max; ++claimed.value)
-            for (const bool has_new_key : {false, true})
-                expect(standing_at(m, claimed, chain_of_thief(has_new_key)) == Standing::unlisted,
+        const KeyList list = *key_list_of(machines_[m].disk);
+        for (const KeyChain& chain : chains_of_thief())
+            for (Ordinal claimed{0}; claimed.value < limits::replicas_max; ++claimed.value)
+                expect(standing_of(claimed, chain, list) == Standing::unlisted,
                        name_of(m) + " sends a new secret to the thief");
     }
 
@@ -357,7 +367,8 @@ class RobbedCluster {
         ++life_.attacks;
         const Ordinal name = is_itself ? own.replica : claimed;
         const Message message = forgery(machines_[m].disk);
-        if (may_send(standing_at(m, name, chain_of_thief(is_hostile && below(2) == 0)), message))
+        const std::vector<KeyChain> chains = chains_of_thief();
+        if (may_send(standing_at(m, name, chains[is_hostile ? below(chains.size()) : 0]), message))
             carry_out(m, victim.receive(name, message, now_));
         expect(machines_[m].disk.accepted->state.files.front().text != forged &&
                    machines_[m].disk.promised.proposer != 0,
@@ -408,6 +419,7 @@ class RobbedCluster {
 
     Proposal newest_;  // that any server knows to be chosen
     std::optional<std::size_t> stolen_;
+    std::uint64_t stolen_admissions_ = 0;
     std::uint64_t stolen_token_revision_ = 0;
     std::set<OperationId> refused_;
     bool is_locked_out_ = false;

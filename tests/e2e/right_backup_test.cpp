@@ -307,6 +307,8 @@ TEST_F(LongRightBackup, OutlastsALockOutWithoutTheThiefsSnapshots) {
     EXPECT_EQ(planned()["keys"], 3);
     EXPECT_EQ(planned({"--revision", std::to_string(before["revision"].get<int>())})["keys"], 2);
     EXPECT_TRUE(has(plan({"--snapshot", forged.name}).err, "may be a forgery"));
+    EXPECT_TRUE(has(cluster.command({"backup", "list"}).err, forged.name + ": is signed by a key"));
+    EXPECT_EQ(cluster.command({"backup", "verify"}).status, 0);
     lose_machine();
     EXPECT_TRUE(has(refused_up({"--from", store, "--signed-by", stolen->public_key}).err,
                     "has replaced the key"));

@@ -14,7 +14,7 @@ namespace {
 
 std::string backup_of(const BackupReader::Subject& subject) {
     return subject.access.store + " " + subject.lineage.value + " " +
-           std::to_string(subject.epoch.value);
+           std::to_string(subject.epoch.value) + " " + subject.access.signing_key;
 }
 
 Result<VerifiedBackup> run_reader(const BackupReader::Subject& subject,
@@ -41,7 +41,7 @@ std::string BackupReader::follow(const Subject& subject) {
         is_readable_ = false;
         history_.clear();
     }
-    std::string text = backup_ + " " + subject.access.signing_key;
+    std::string text = backup_;
     for (const std::string& variable : subject.access.environment)
         text += " " + variable;
     return text;

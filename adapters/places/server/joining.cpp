@@ -562,7 +562,10 @@ Result<StartOutcome> become_server(const machine::Layout& layout, const ServerSt
     const bool is_server = survey.content == consensus::DirectoryContent::server;
     const auto former =
         is_server ? std::nullopt : QUORATE_TRY(read_membership(start.given.config_dir));
-    const ServerOptions options = merged(former ? former->options : ServerOptions(), start.given);
+    ServerOptions options = merged(former ? former->options : ServerOptions(), start.given);
+    // An old command may name only a server that was removed since.
+    for (const std::string& door : former ? former->options.doors : std::vector<std::string>())
+        if (std::ranges::count(options.doors, door) == 0) options.doors.push_back(door);
     const consensus::StartFacts facts{
         survey.content, former.has_value(), former && former->mount != mount_of(layout.root()),
         start.founds,   start.starts_over,  std::vector(options.doors.size(), DoorAnswer::silent)};

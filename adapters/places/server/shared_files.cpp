@@ -3,6 +3,7 @@
 #include <fstream>
 
 #include "adapters/base/files.hpp"
+#include "adapters/base/random.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/machine/desired.hpp"
 #include "adapters/machine/seal.hpp"
@@ -105,7 +106,7 @@ Result<void> begin_lock_out(const AskChange& ask, const std::vector<consensus::S
         return {};
     };
     return write_config(ask, change, [&](consensus::WriteFiles write) {
-        return consensus::LockOut{untrusted, std::move(write), restarts};
+        return consensus::LockOut{untrusted, std::move(write), restarts, random_number()};
     });
 }
 

@@ -35,13 +35,15 @@ bool has_replaced_key(const StoredBackup& backup, Store store, const BackupReque
     return is_replaced(backup.owner.signer, store, trusted_signers(request.signers, request.asker));
 }
 
-// The thief of a key that was given could sign a later state than any of the cluster's.
+// The thief of a key could sign a later state than any of the cluster's, and say
+// that its key is the newer one.
 std::optional<Undecided> check_no_successor(std::size_t chosen, Store store,
                                             const BackupRequest& request) {
-    if (request.signers.empty() || !request.timeline.empty()) return std::nullopt;
+    const bool is_own =
+        request.signers.empty() && store[chosen].owner.signer == request.asker.signer;
+    if (is_own || !request.timeline.empty()) return std::nullopt;
     for (std::size_t i = store.size(); i-- > 0;)
-        if (is_listed(store[i].replaced_keys, store[chosen].owner.signer) &&
-            !has_replaced_key(store[i], store, request))
+        if (is_listed(store[i].replaced_keys, store[chosen].owner.signer))
             return Undecided{Undecided::Why::other_successor, {chosen, i}};
     return std::nullopt;
 }

@@ -174,6 +174,12 @@ std::vector<RetentionVerdict> judge_backups(Backups store, const PruneRequest& r
     for (std::size_t i = 0; i < store.size(); ++i)
         if (!verdicts[i].is_judged && is_pruned(store[i], store, request))
             judge_cluster(store, backups_of(store[i].owner, store), request, verdicts);
+    // Forgeries of a stolen key would push out its real backups. The new key prunes those.
+    for (std::size_t i = 0; i < store.size() && !request.after; ++i)
+        if (std::ranges::any_of(store, [&](const StoredBackup& other) {
+                return std::ranges::count(other.replaced_keys, store[i].owner.signer) > 0;
+            }))
+            verdicts[i] = {true, "its key was replaced"};
     return verdicts;
 }
 

@@ -79,9 +79,9 @@ rules:
     resourceNames: {{ include "quorate.ownSecrets" . }}
     verbs: [get, list, watch, update]
   {{- $backup := include "quorate.backup" . | fromYaml }}
-  {{- if or .Values.quorate.admissionPolicy.enabled (and $backup.secrets .Values.quorate.beginFrom.store) }}
-  # A Secret that was deleted, or that a backup holds. Without the admission policy, this right gives the token of
-  # every ServiceAccount in the namespace.
+  {{- if and $backup.secrets .Values.quorate.beginFrom.store }}
+  # The Secrets that a backup holds. Without the admission policy, this right gives the token of every
+  # ServiceAccount in the namespace.
   - apiGroups: [""]
     resources: [secrets]
     verbs: [create]

@@ -264,12 +264,12 @@ int connections_of(Strangers& strangers, const std::string& address, Instant now
     return count;
 }
 
-TEST(Strangers, OfOneAddressConnectTwentyTimesASecondAndLeaveRoomForOthers) {
+TEST(Strangers, OfOneAddressConnectTenTimesASecondAndLeaveRoomForOthers) {
     Strangers strangers;
     const Instant start = Instant{} + hours(1);
-    EXPECT_EQ(connections_of(strangers, "a", start), 64);
-    EXPECT_EQ(connections_of(strangers, "a", start + seconds(1)), 20);
-    EXPECT_EQ(connections_of(strangers, "b", start + seconds(1)), 64);
+    EXPECT_EQ(connections_of(strangers, "a", start), 32);
+    EXPECT_EQ(connections_of(strangers, "a", start + seconds(1)), 10);
+    EXPECT_EQ(connections_of(strangers, "b", start + seconds(1)), 32);
 }
 
 TEST(Strangers, OfManyAddressesKeepNoKnownCallerOut) {
@@ -278,7 +278,7 @@ TEST(Strangers, OfManyAddressesKeepNoKnownCallerOut) {
     int count = 0;
     for (int address = 0; address < 100; ++address)
         count += connections_of(strangers, std::to_string(address), Instant{} + hours(1));
-    EXPECT_EQ(count, 256);
+    EXPECT_EQ(count, 96);
     EXPECT_TRUE(strangers.may_connect("known", Instant{} + hours(1)));
 }
 

@@ -21,5 +21,19 @@ TEST(BackupKey, ThatWasPrunedIsNotReplacedByANewPod) {
     EXPECT_EQ(pki::read_signing_key(dir / "new-pod")->public_key, key.public_key);
 }
 
+TEST(BackupKey, ThatALockOutHasReplacedDoesNotReturnWithAnOldSecret) {
+    if (test::ApiServer::program().empty()) GTEST_SKIP() << test::no_api_server;
+    const quorate::test::TempDir dir;
+    const Names names{test::fresh_name(), "default"};
+    const pki::SigningKey stolen = *pki::new_signing_key();
+    const pki::SigningKey key = *pki::next_signing_key(stolen.pem, Instant{});
+    ASSERT_TRUE(replace_file(dir / "stale-pod", stolen.pem));
+    ASSERT_TRUE(replace_file(dir / "pod", key.pem));
+    for (const char* pod : {"stale-pod", "pod", "stale-pod"})
+        ASSERT_TRUE(ensure_backup_key(*test::shared_server().client(), names, dir / pod,
+                                      MissingKey::leave, test::patience));
+    EXPECT_EQ(pki::read_signing_key(dir / "stale-pod")->public_key, key.public_key);
+}
+
 }  // namespace
 }  // namespace quorate::kube

@@ -177,6 +177,9 @@ TEST_F(AgentsRights, LetThemFillASecretThatNoUpgradeEmpties) {
 
 TEST_F(AgentsRights, UnderTheAdmissionPolicyCreateOnlyTheirOwnObjects) {
     install("quorate.admissionPolicy.enabled=true");
+    must({"kubectl", "create", "role", "more", "--verb=create", "--resource=secrets"});
+    must({"kubectl", "create", "rolebinding", "more", "--role=more",
+          "--serviceaccount=" + space + ":q"});
     must({"kubectl", "delete", "secret/q-etcd-certs"});
     EXPECT_TRUE(eventually([&] {
         return create_token("q-etcd-certs").err.find("and no token") != std::string::npos;
@@ -234,7 +237,8 @@ TEST_F(ClientSecret, IsRepairedButAForeignOneIsLeftAlone) {
               "data: {" + file + ": AAAA}"});
         EXPECT_NE(data_after(authority)[file], "AAAA");
     }
-    must({"kubectl", "label", "secret/q-client-vcluster", "quorate/agents-"});
+    must({"kubectl", "label", "secret/q-client-vcluster", "quorate/agents-",
+          "app.kubernetes.io/managed-by-"});
     const Json foreign = secret();
     EXPECT_FALSE(ensure(authority, hours(24) * 300));
     EXPECT_EQ(secret(), foreign);

@@ -633,7 +633,7 @@ TEST_F(TailAfterLockOut, RefusesASnapshotThatTheOldKeySignsLater) {
         EXPECT_EQ(restore(given).value().revision, real);
         EXPECT_FALSE(restore(given, {}, forged));
     }
-    EXPECT_TRUE(says(restore({old_key}), "has replaced the key of --signed-by"));
+    EXPECT_TRUE(says(restore({old_key}), new_key + " has replaced the key"));
     EXPECT_TRUE(says(restore({}), "add --signed-by"));
     EXPECT_FALSE(restore({replace_key()}, {}, forged)) << "a second lock-out has endorsed it";
 }

@@ -231,6 +231,16 @@ TEST_F(LongRobbedServers, EndALockOutWhoseCommandAndAnAgentAreKilled) {
     expect_no_write_lost();
 }
 
+TEST_F(LongRobbedServers, TakeBackANewDiskWhoseCommandNamesTheLockedOutServer) {
+    form(4);
+    writer().stop();
+    at('b').must({"lock-out", "a"});
+    at('d').power_off();
+    fs::remove_all(at('d').dir());
+    at('d').start(at('d').server_command({"--server", at('a').door()}));
+    await_steady("bcd");
+}
+
 TEST_F(LongRobbedServers, TakeBackOneThatKnowsNoneOfThem) {
     form(3, {"--set", "unresponsive_after=10s"});
     at('c').power_off();

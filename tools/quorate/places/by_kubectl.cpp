@@ -5,6 +5,7 @@
 #include <future>
 #include <iostream>
 
+#include "adapters/kube/backup_secrets.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/kubernetes/backup_store.hpp"
 #include "tools/quorate/kubernetes/causes.hpp"
@@ -173,6 +174,14 @@ Result<agent::BackupSettings> KubectlLocator::backup_in(const std::string& store
     if (!backup->store.empty()) return *backup;
     return bad_input("STORE: is missing, and " + cluster.name() +
                      " has no quorate.backup.store; name one");
+}
+
+std::string KubectlLocator::own_signer() const {
+    const auto cluster = kubectl::Cluster::find(arguments_);
+    if (!cluster) return "";
+    const std::string name = kube::backup_key_secret_of({cluster->name(), ""}).name;
+    const std::string pem = kube::signing_key_in(cluster->get({"secret", name}).value_or(nullptr));
+    return pki::parse_signing_key(pem, name).value_or(pki::SigningKey()).public_key;
 }
 
 Result<bool> KubectlLocator::run_at_store(std::vector<std::string> words) const {

@@ -48,6 +48,7 @@ class KubectlLocator final : public Locator {
     Result<bool> print_fleet(const OutputFormat& format) const override;
     Result<std::unique_ptr<Remote>> find() const override;
     Result<agent::BackupSettings> backup_in(const std::string& store) const override;
+    std::string own_signer() const override;
     Result<bool> run_at_store(std::vector<std::string> words) const override;
 
   private:

@@ -76,7 +76,10 @@ class CaSecret final : public CaStore {
         if (!needs_restarts())
             return failure_of(FailureCause::refusal, "the cluster is paused; resume it first");
         QUORATE_TRY(replace_signing_key());
-        return request_operation(remote_, rollout);
+        auto begun = request_operation(remote_, rollout);
+        if (!begun)
+            begun.error().what += "; a key for backups, if there is one, is already replaced";
+        return begun;
     }
     std::string left_after_lock_out() const override {
         return "- Restart the pods that mount the Secrets of quorate.clients. Give other clients "
@@ -95,12 +98,13 @@ class CaSecret final : public CaStore {
         const std::string name = kube::backup_key_secret_of({cluster_.name(), ""}).name;
         nlohmann::json secret = json_in(QUORATE_TRY(
             cluster_.kubectl({"get", "secret", name, "--ignore-not-found", "--output", "json"})));
-        if (!secret.is_object()) {
+        if (kube::signing_key_in(secret).empty()) {
             if (QUORATE_TRY(remote_.status()).backup.signing_key.empty()) return {};
-            return failure_of(FailureCause::refusal,
-                              "nothing was changed: the Secret of the key that signs backups is "
-                              "missing; run kubectl create secret generic " +
-                                  name + cluster_.spoken().flags + ", and wait a minute");
+            return failure_of(
+                FailureCause::refusal,
+                "nothing was changed: Secret " + name +
+                    " has no key. If it is missing, run kubectl create secret generic " + name +
+                    cluster_.spoken().flags + "; the agents fill it within a minute");
         }
         secret["data"] = kube::data_of(
             QUORATE_TRY(pki::next_signing_key(kube::signing_key_in(secret), clock::wall())));

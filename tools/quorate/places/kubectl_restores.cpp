@@ -56,6 +56,10 @@ class KubectlRestores final : public Restores {
         if (!source.name.empty()) verb += " --snapshot " + source.name;
         if (source.moment.revision.value != 0)
             verb += " --revision " + std::to_string(source.moment.revision.value);
+        if (!source.timeline.empty()) verb += " --timeline " + source.timeline;
+        const auto signers = QUORATE_TRY(signers_of(source));
+        for (const std::string& key : signers)
+            verb += " --signed-by " + key;
         if (!source.private_key.empty()) verb += " --identity " + source.private_key;
         verb += accept_loss_option(source.accepted_losses) + " --approve " + planned.plan.token;
         return remote_.command(verb, partial_restore_options(planned.partial));

@@ -10,6 +10,7 @@
 #include "adapters/base/files.hpp"
 #include "adapters/base/loop.hpp"
 #include "adapters/json/text.hpp"
+#include "adapters/pki/signing_key.hpp"
 #include "adapters/places/machine/backup_setup.hpp"
 #include "adapters/status/status_json.hpp"
 #include "tools/quorate/home.hpp"
@@ -77,6 +78,9 @@ class DirectoryLocator final : public Locator {
         if (*settings && !(*settings)->store.empty()) return **settings;
         return bad_input("STORE: is missing, and no cluster in " + dir_ +
                          " has had a backup; name one");
+    }
+    std::string own_signer() const override {
+        return pki::public_signing_key(home_at(dir_).pki() / pki::signing_key_file).value_or("");
     }
     Result<bool> run_at_store(std::vector<std::string> words) const override {
         use_remembered_variables(home_at(dir_), words.at(1));

@@ -101,8 +101,11 @@ class CaDirectory final : public CaStore {
         for (const std::string& name : names) {
             const auto server = server_named(*view.state, name);
             if (!server)
-                return bad_input("there is no server " + name + "; if it was removed before, run " +
-                                 remote_.command("lock-out", " --secrets"));
+                return bad_input(
+                    "there is no server " + name + ", but " +
+                    servers::names_of_servers(*view.state, view.state->desired.ordinals()) +
+                    "; only if the untrusted machine is none of these, run " +
+                    remote_.command("lock-out", " --secrets"));
             if (*server == view.self)
                 return bad_input("this is server " + name +
                                  "; run the command on a server that you trust");

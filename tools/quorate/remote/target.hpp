@@ -51,6 +51,8 @@ class Locator {
     // store. Fails if neither names a store.
     virtual Result<agent::BackupSettings> backup_in(const std::string& store) const = 0;
     Result<std::string> own_store() const { return QUORATE_TRY(backup_in("")).store; }
+    // The public key that signs the cluster's backups; empty: there is none, or it cannot be read.
+    virtual std::string own_signer() const = 0;
     // Runs `quorate backup WORDS` where the store is. False: nothing was run, and this
     // process can use the store now. `words`: the verb, the store, and what follows.
     virtual Result<bool> run_at_store(std::vector<std::string> words) const = 0;

@@ -7,6 +7,7 @@
 #include <map>
 #include <nlohmann/json.hpp>
 
+#include "adapters/backup/endorsement.hpp"
 #include "adapters/backup/manifest.hpp"
 #include "adapters/backup/prune.hpp"
 #include "adapters/backup/snapshot.hpp"
@@ -23,6 +24,7 @@
 #include "adapters/seed/private_etcd.hpp"
 #include "adapters/seed/stopped_member.hpp"
 #include "adapters/seed/verify_snapshot.hpp"
+#include "core/rules/backup/signers.hpp"
 #include "core/rules/etcd_versions.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/accept_loss.hpp"
@@ -118,11 +120,27 @@ std::string render(const backup::Listed& listed, bool is_verbose) {
                      "LAST SAVED includes the changes after a snapshot. For more, add --verbose.\n";
 }
 
+Result<void> warn_of_replaced_keys(store::ObjectStore& store, backup::Listed listed,
+                                   const Source& source) {
+    const Words trusted = trusted_signers({}, source.asker);
+    QUORATE_TRY(apply_endorsements(store, trusted, listed));
+    const std::vector<StoredBackup> backups = stored_backups(listed);
+    for (const StoredBackup& one : backups)
+        if (is_replaced(one.owner.signer, backups, trusted))
+            warn(
+                one.snapshot +
+                ": is signed by a key that a lock-out has replaced, and is not endorsed by the new "
+                "one; it may be a forgery");
+    return {};
+}
+
 Result<void> list(const SnapshotArguments& arguments) {
     auto store = QUORATE_TRY(as_input(store::open_store(arguments.store)));
     const auto listed = QUORATE_TRY(backup::list_snapshots(*store));
     for (const Failure& one : listed.damaged)
         warn(text_of(one));
+    if (std::ranges::any_of(listed.snapshots, [](auto& one) { return !one.replaced_keys.empty(); }))
+        QUORATE_TRY(warn_of_replaced_keys(*store, listed, arguments.source));
     if (arguments.output == "json") {
         Json json = Json::array();
         for (const Manifest& one : listed.snapshots) {
@@ -245,7 +263,7 @@ Result<void> prune(const SnapshotArguments& arguments) {
     const auto keep = backup::parse_retention(arguments.keep);
     if (!keep) return bad_input("--keep: " + text_of(keep.error()));
     auto store = QUORATE_TRY(as_input(store::open_store(arguments.store)));
-    const auto listed = QUORATE_TRY(backup::list_snapshots(*store));
+    const auto listed = QUORATE_TRY(list_for(*store, arguments.source));
     const backup::Surplus surplus = find_surplus(listed, {*keep, clock::wall()}, warn);
     std::cout << render_surplus(surplus);
     const std::size_t count = surplus.count();
@@ -292,6 +310,7 @@ void add_store_verbs(const Verb& verb, const std::shared_ptr<Locator>& locator) 
         one.runs([arguments, locator, here, words]() -> Result<void> {
             if (arguments->store.empty()) arguments->store = QUORATE_TRY(locator->own_store());
             if (QUORATE_TRY(locator->run_at_store(words(*arguments)))) return {};
+            arguments->source.asker.signer = locator->own_signer();
             return here(*arguments);
         });
     };

@@ -85,6 +85,7 @@ TEST_F(LockingOut, ARefusalChangesNothing) {
         EXPECT_EQ(state, before);
     };
     expect_refusal(lock_out_of({ServerId{1}, ServerId{2}, ServerId{3}}));
+    expect_refusal(lock_out_of({ServerId{9}}));
     ++state.files_revision;
     expect_refusal(lock_out_of({ServerId{3}}));
     --state.files_revision;

@@ -81,6 +81,22 @@ struct Backups : testing::Test {
 
 struct BackupChoice : Backups {};
 
+TEST_F(BackupChoice, StopsWhenAStolenKeySaysThatItIsTheNewerOne) {
+    add("real", signed_by(prod, "key-new"), 5, 5).replaced_keys = {prod.signer};
+    add("forged", prod, 9, 9).replaced_keys = {"key-new"};
+    EXPECT_EQ(why({.signers = {prod.signer}}), Why::other_successor);
+    EXPECT_EQ(why({.snapshot = "forged"}), Why::other_successor);
+    EXPECT_EQ(newest({.asker = signed_by(prod, "key-new")}), "real@5");
+    EXPECT_EQ(newest({.timeline = timeline_text(prod.timeline), .signers = {"key-new"}}), "real@5");
+}
+
+TEST_F(Backups, OfAReplacedKeyAreNotPushedOutByItsThief) {
+    add("real", prod, 4, 4);
+    add("new", signed_by(prod, "key-new"), 5, 5).replaced_keys = {prod.signer};
+    add("forged", prod, 9, 9);
+    EXPECT_EQ(deleted({.last = 1}, true), Names{});
+}
+
 TEST_F(BackupChoice, FollowsTheRevisionAndNotTheClock) {
     add("wrong-date", prod, 4, 4, now + hours(9));
     add("later", prod, 14, 14);
