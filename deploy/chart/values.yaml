@@ -215,10 +215,10 @@ quorate:
   podDisruptionBudget:
     enabled: true
 
-  # Lets only the agents write the cluster record and the Lease. Needs Kubernetes 1.30 and permission to create a
-  # cluster-wide ValidatingAdmissionPolicy.
+  # Each needs Kubernetes 1.30, and permission to create a cluster-wide ValidatingAdmissionPolicy.
   admissionPolicy:
-    enabled: false
+    enabled: false  # only the agents may write the cluster record and the Lease
+    limitAgents: true  # they may create only their own objects, and set no other labels; before 1.30 it is left out
 
   monitoring:
     serviceMonitor:

@@ -380,7 +380,7 @@ class Laws(unittest.TestCase):
         self.assertEqual(rendered(), rendered(ON))
 
     def test_a_new_client_changes_no_pod(self):
-        before, after = (text.partition("\nkind: StatefulSet\n")[2] for text in (rendered(), rendered("quorate.clients={a}")))
+        before, after = (objects_in(text)["StatefulSet q"] for text in (rendered(), rendered("quorate.clients={a}")))
         self.assertIn("checksum/config", before)
         self.assertEqual(before, after)
 

@@ -6,8 +6,7 @@
 {{- $policy := printf "quorate.%s.%s" .Release.Namespace $name }}
 {{- $agents := printf "system:serviceaccount:%s:%s" .Release.Namespace $name }}
 # Without this policy, any account that can write ConfigMaps and Leases in this namespace (such as an operator that
-# uses leader election) could change the cluster record and take control of the membership. The policy also limits
-# what the agents create, which RBAC cannot do.
+# uses leader election) could change the cluster record and take control of the membership.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -26,31 +25,18 @@ spec:
         apiVersions: ["*"]
         resources: [leases]
         operations: [CREATE, UPDATE, DELETE]
-      - apiGroups: [""]
-        apiVersions: ["*"]
-        resources: [secrets]
-        operations: [CREATE, UPDATE]
   # The name is taken from the object, since a request that deletes a collection has none.
   matchConditions:
-    - name: the-agents-or-record-or-authority
+    - name: record-or-authority
       expression: >-
-        request.userInfo.username == '{{ $agents }}' || (request.resource.resource != 'secrets' &&
         (request.operation == 'DELETE' ? oldObject : object).metadata.name ==
-        (request.resource.resource == 'leases' ? '{{ $name }}-authority' : '{{ $name }}-record'))
-  variables:
-    - name: isAgent
-      expression: request.userInfo.username == '{{ $agents }}'
+        (request.resource.resource == 'leases' ? '{{ $name }}-authority' : '{{ $name }}-record')
+    - name: not-the-agents
+      expression: request.userInfo.username != '{{ $agents }}'
   validations:
-    {{- $secrets := concat (include "quorate.ownSecrets" . | fromJsonArray) ((include "quorate.backup" . | fromYaml).secrets | default list) }}
-    - expression: >-
-        !variables.isAgent || request.operation != 'CREATE' || (request.resource.resource == 'secrets'
-        ? object.metadata.name in {{ toJson $secrets }} && object.type != 'kubernetes.io/service-account-token'
-        : object.metadata.name in ['{{ $name }}-record', '{{ $name }}-authority'])
-      message: the agents of {{ .Release.Namespace }}/{{ $name }} may create only their own objects, and no token
-      reason: Forbidden
     # Users may delete both objects to start over, and Kubernetes' controllers must be able to empty a deleted namespace.
     - expression: >-
-        variables.isAgent || request.operation == 'DELETE' && (!request.userInfo.username.startsWith('system:serviceaccount:') ||
+        request.operation == 'DELETE' && (!request.userInfo.username.startsWith('system:serviceaccount:') ||
         request.userInfo.username.startsWith('system:serviceaccount:kube-system:'))
       message: only the agents of {{ .Release.Namespace }}/{{ $name }} may write this object; to restore a namespace, set quorate.admissionPolicy.enabled to false first
       reason: Forbidden

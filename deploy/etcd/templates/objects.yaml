@@ -35,7 +35,7 @@
 {{- $definitions := "" -}}
 {{- range $path, $_ := .Files.Glob "quorate/templates/_*.tpl" }}{{ $definitions = print $definitions ($.Files.Get $path) }}{{ end -}}
 {{- $objects := list -}}
-{{- range list "checks" "config" "rbac" "secrets" "statefulset" "services" "pdb" "networkpolicy" "admissionpolicy" "backup"
+{{- range list "checks" "config" "rbac" "secrets" "statefulset" "services" "pdb" "networkpolicy" "admissionpolicy" "agentpolicy" "backup"
       "stuck-pods" "monitoring/dashboard" "monitoring/rules" "monitoring/servicemonitor" -}}
 {{- $text := tpl (print $definitions "\n" ($.Files.Get (printf "quorate/templates/%s.yaml" .))) $context -}}
 {{- range splitList "\n---\n" $text -}}

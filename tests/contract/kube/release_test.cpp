@@ -175,8 +175,8 @@ TEST_F(AgentsRights, LetThemFillASecretThatNoUpgradeEmpties) {
     EXPECT_EQ(ca(), filled);
 }
 
-TEST_F(AgentsRights, UnderTheAdmissionPolicyCreateOnlyTheirOwnObjects) {
-    install("quorate.admissionPolicy.enabled=true");
+TEST_F(AgentsRights, LetThemCreateOnlyTheirOwnObjects) {
+    install("quorate.clients={shop}");
     must({"kubectl", "create", "role", "more", "--verb=create", "--resource=secrets"});
     must({"kubectl", "create", "rolebinding", "more", "--role=more",
           "--serviceaccount=" + space + ":q"});
@@ -189,9 +189,41 @@ TEST_F(AgentsRights, UnderTheAdmissionPolicyCreateOnlyTheirOwnObjects) {
         EXPECT_THAT(as_agent(other).err, HasSubstr("only their own objects"));
     EXPECT_EQ(as_agent({"create", "secret", "generic", "q-etcd-certs"}).err, "");
     EXPECT_EQ(as_agent({"create", "configmap", "q-record"}).err, "");
-    EXPECT_THAT(run({"kubectl", "label", "configmap/q-record", "a=b"}).err,
-                HasSubstr("only the agents"));
     must({"kubectl", "create", "secret", "generic", "other"});
+}
+
+TEST_F(AgentsRights, LetThemSetNeitherTheLabelsOfOthersNorAnOwner) {
+    install("quorate.clients={shop}");
+    const auto replace_with = [&](const char* path, const Json& value) {
+        Json secret = object("secrets", "q-etcd-certs");
+        secret[Json::json_pointer(path)] = value;
+        std::ofstream(dir / "secret.json") << secret;
+        return as_agent({"replace", "--dry-run=server", "--validate=false", "--filename",
+                         dir / "secret.json"})
+            .err;
+    };
+    EXPECT_TRUE(eventually([&] {
+        return replace_with("/metadata/labels/owner", "helm").find("own labels") !=
+               std::string::npos;
+    }));
+    const Json owner = {{"apiVersion", "v1"}, {"kind", "Pod"}, {"name", "gone"}, {"uid", "1"}};
+    EXPECT_THAT(replace_with("/metadata/ownerReferences", Json::array({owner})),
+                HasSubstr("an owner"));
+    EXPECT_EQ(replace_with("/data/key", "AAAA"), "");
+
+    await("pods", "q-0", "/metadata/name", "q-0");
+    const auto patch_status = [&](const std::string& patch) {
+        return as_agent(
+                   {"patch", "pod/q-0", "--subresource=status", "--type=merge", "--patch", patch})
+            .err;
+    };
+    must({"kubectl", "create", "role", "more", "--verb=get", "--resource=pods,pods/status"});
+    must({"kubectl", "create", "rolebinding", "more", "--role=more",
+          "--serviceaccount=" + space + ":q"});
+    EXPECT_TRUE(
+        eventually([&] { return patch_status(R"({"status": {"message": "x"}})").empty(); }));
+    EXPECT_THAT(patch_status(R"({"metadata": {"labels": {"release": null}}})"),
+                HasSubstr("own labels"));
 }
 
 // --- Client Secrets ------------------------------------------------------------------------------

@@ -38,6 +38,11 @@
 # +            - secretRef:
 # +                name: s3-key
 #            ports:
+# ValidatingAdmissionPolicy quorate-agents.ns.q:
+#          oldObject != null || (variables.kind == 'secrets'
+# -        ? (variables.isFromBackup || object.metadata.name in ["q-etcd-certs"]) &&
+# +        ? (variables.isFromBackup || object.metadata.name in ["q-etcd-certs","q-backup-key"]) &&
+#          object.type != 'kubernetes.io/service-account-token'
 ---
 # Source: quorate/templates/secrets.yaml
 apiVersion: v1

@@ -27,6 +27,11 @@
 # -    resourceNames: ["q-etcd-certs"]
 # +    resourceNames: ["q-etcd-certs","q-backup-key","q-client-quorate-backup"]
 #      verbs: [get, list, watch, update]
+# ValidatingAdmissionPolicy quorate-agents.ns.q:
+#          oldObject != null || (variables.kind == 'secrets'
+# -        ? (variables.isFromBackup || object.metadata.name in ["q-etcd-certs"]) &&
+# +        ? (variables.isFromBackup || object.metadata.name in ["q-etcd-certs","q-backup-key","q-client-quorate-backup"]) &&
+#          object.type != 'kubernetes.io/service-account-token'
 ---
 # Source: quorate/templates/backup.yaml
 apiVersion: networking.k8s.io/v1

@@ -25,11 +25,6 @@
 # -    resourceNames: ["q-etcd-certs"]
 # +    resourceNames: ["q-etcd-certs","q-client-vcluster"]
 #      verbs: [get, list, watch, update]
-# +  # A Secret that was deleted, or that a backup holds. Without the admission policy, this right gives the token of
-# +  # every ServiceAccount in the namespace.
-# +  - apiGroups: [""]
-# +    resources: [secrets]
-# +    verbs: [create]
 # Service q:
 #        targetPort: client
 # +    - name: api
@@ -134,6 +129,11 @@
 # +          emptyDir: {}
 # +        - emptyDir: {}
 # +          name: extra
+# ValidatingAdmissionPolicy quorate-agents.ns.q:
+#          oldObject != null || (variables.kind == 'secrets'
+# -        ? (variables.isFromBackup || object.metadata.name in ["q-etcd-certs"]) &&
+# +        ? (variables.isFromBackup || object.metadata.name in ["q-etcd-certs","q-client-vcluster"]) &&
+#          object.type != 'kubernetes.io/service-account-token'
 ---
 # Source: quorate/templates/secrets.yaml
 apiVersion: v1
@@ -818,8 +818,7 @@ spec:
 ---
 # Source: quorate/templates/admissionpolicy.yaml
 # Without this policy, any account that can write ConfigMaps and Leases in this namespace (such as an operator that
-# uses leader election) could change the cluster record and take control of the membership. The policy also limits
-# what the agents create, which RBAC cannot do.
+# uses leader election) could change the cluster record and take control of the membership.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -842,30 +841,18 @@ spec:
         apiVersions: ["*"]
         resources: [leases]
         operations: [CREATE, UPDATE, DELETE]
-      - apiGroups: [""]
-        apiVersions: ["*"]
-        resources: [secrets]
-        operations: [CREATE, UPDATE]
   # The name is taken from the object, since a request that deletes a collection has none.
   matchConditions:
-    - name: the-agents-or-record-or-authority
+    - name: record-or-authority
       expression: >-
-        request.userInfo.username == 'system:serviceaccount:ns:q' || (request.resource.resource != 'secrets' &&
         (request.operation == 'DELETE' ? oldObject : object).metadata.name ==
-        (request.resource.resource == 'leases' ? 'q-authority' : 'q-record'))
-  variables:
-    - name: isAgent
-      expression: request.userInfo.username == 'system:serviceaccount:ns:q'
+        (request.resource.resource == 'leases' ? 'q-authority' : 'q-record')
+    - name: not-the-agents
+      expression: request.userInfo.username != 'system:serviceaccount:ns:q'
   validations:
-    - expression: >-
-        !variables.isAgent || request.operation != 'CREATE' || (request.resource.resource == 'secrets'
-        ? object.metadata.name in ["q-etcd-certs","q-client-vcluster"] && object.type != 'kubernetes.io/service-account-token'
-        : object.metadata.name in ['q-record', 'q-authority'])
-      message: the agents of ns/q may create only their own objects, and no token
-      reason: Forbidden
     # Users may delete both objects to start over, and Kubernetes' controllers must be able to empty a deleted namespace.
     - expression: >-
-        variables.isAgent || request.operation == 'DELETE' && (!request.userInfo.username.startsWith('system:serviceaccount:') ||
+        request.operation == 'DELETE' && (!request.userInfo.username.startsWith('system:serviceaccount:') ||
         request.userInfo.username.startsWith('system:serviceaccount:kube-system:'))
       message: only the agents of ns/q may write this object; to restore a namespace, set quorate.admissionPolicy.enabled to false first
       reason: Forbidden

@@ -511,3 +511,81 @@ spec:
                   items: [{key: ca.crt, path: ca.crt}]
               - downwardAPI:
                   items: [{path: namespace, fieldRef: {fieldPath: metadata.namespace}}]
+---
+# Source: quorate/templates/agentpolicy.yaml
+# What RBAC cannot limit. By a label, a Secret passes for a release of Helm, whose hooks the next `helm` runs, and a pod
+# leaves its NetworkPolicy or joins another Service. By an owner, an object is deleted.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: quorate-agents.ns.q
+  labels:
+    app.kubernetes.io/name: quorate
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: quorate-0.1.0
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [""]
+        apiVersions: ["*"]
+        resources: [configmaps, secrets, pods/status]
+        operations: [CREATE, UPDATE]
+      - apiGroups: [coordination.k8s.io]
+        apiVersions: ["*"]
+        resources: [leases]
+        operations: [CREATE, UPDATE]
+  matchConditions:
+    - name: the-agents
+      expression: request.userInfo.username == 'system:serviceaccount:ns:q'
+  variables:
+    - name: kind
+      expression: request.resource.resource
+    - name: isFromBackup
+      expression: >-
+        oldObject == null && variables.kind == 'secrets' &&
+        object.metadata.name in []
+    - name: labels
+      expression: "has(object.metadata.labels) ? object.metadata.labels : {}"
+    - name: formerLabels
+      expression: "oldObject != null && has(oldObject.metadata.labels) ? oldObject.metadata.labels : {}"
+  validations:
+    - expression: >-
+        oldObject != null || (variables.kind == 'secrets'
+        ? (variables.isFromBackup || object.metadata.name in ["q-etcd-certs"]) &&
+        object.type != 'kubernetes.io/service-account-token'
+        : object.metadata.name == (variables.kind == 'leases' ? 'q-authority' : 'q-record'))
+      message: the agents of ns/q may create only their own objects, and no token
+      reason: Forbidden
+    - expression: >-
+        variables.kind == 'pods' ? variables.labels == variables.formerLabels : variables.labels.all(key,
+        key in variables.formerLabels && variables.formerLabels[key] == variables.labels[key] ||
+        key.startsWith('app.kubernetes.io/') || key == 'quorate/agents' || variables.isFromBackup && key != 'owner')
+      message: the agents of ns/q may set only their own labels
+      reason: Forbidden
+    - expression: >-
+        !has(object.metadata.ownerReferences) || oldObject != null && has(oldObject.metadata.ownerReferences) &&
+        object.metadata.ownerReferences == oldObject.metadata.ownerReferences
+      message: the agents of ns/q may give no object an owner
+      reason: Forbidden
+---
+# Source: quorate/templates/agentpolicy.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: quorate-agents.ns.q
+  labels:
+    app.kubernetes.io/name: quorate
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: quorate-0.1.0
+spec:
+  policyName: quorate-agents.ns.q
+  validationActions: [Deny]
+  matchResources:
+    namespaceSelector:
+      matchLabels:
+        kubernetes.io/metadata.name: "ns"

@@ -9,6 +9,11 @@
 # +    resources: [secrets]
 # +    resourceNames: ["s3-key"]
 # +    verbs: [get, list, watch]
+# ValidatingAdmissionPolicy quorate-agents.ns.q:
+#          oldObject != null || (variables.kind == 'secrets'
+# -        ? (variables.isFromBackup || object.metadata.name in ["q-etcd-certs"]) &&
+# +        ? (variables.isFromBackup || object.metadata.name in ["q-etcd-certs","q-backup-key"]) &&
+#          object.type != 'kubernetes.io/service-account-token'
 ---
 # Source: quorate/templates/secrets.yaml
 apiVersion: v1
