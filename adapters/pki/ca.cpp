@@ -71,7 +71,9 @@ Result<void> write_locked(const fs::path& dir, const Ca& ca) {
 
 Result<Ca> with_next(Ca ca, std::optional<Instant> now) {
     auto made = QUORATE_TRY(make_pair(now));
-    ca.certificates += made.certificate;
+    // Text that is no certificate would hide the new one, and a thief may have left some.
+    const std::vector<Certificate> trusted = certificates_in(ca.certificates);
+    ca.certificates = QUORATE_TRY(joined(trusted, trusted.size())) + made.certificate;
     ca.next_key = std::move(made.key);
     ++ca.revision;
     return ca;

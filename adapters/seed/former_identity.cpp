@@ -12,8 +12,10 @@ Result<std::optional<FormerIdentity>> fetch_identity(const RestoreSource& source
     const auto store = QUORATE_TRY(store::open_store(source.place));
     const backup::Listed listed = QUORATE_TRY(list_for(*store, source));
     backup::Listed holding = listed;
-    std::erase_if(holding.snapshots,
-                  [](const backup::Manifest& one) { return one.identity_sha256.empty(); });
+    // The CA in an endorsed snapshot is the stolen one, or one that the thief has chosen.
+    std::erase_if(holding.snapshots, [](const backup::Manifest& one) {
+        return one.identity_sha256.empty() || one.endorsement;
+    });
     if (holding.snapshots.empty()) return std::nullopt;
     const backup::Manifest restored = QUORATE_TRY(find_in_store(*store, listed, source)).snapshot;
     const auto newest = newest_identity(backup::stored_backups(holding),

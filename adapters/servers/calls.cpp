@@ -135,14 +135,14 @@ bool DoorClient::accepts(const peer::Shown& shown) {
     if (replica && shown.distrust) doubt_ = shown.distrust->doubt;
     if (!replica || shown.distrust || peer_.value_or(*replica) != *replica) return false;
     answered_.replica = *replica;
-    keys_ = shown.keys;
+    answered_.keys = shown.keys;
     if (has_accepted_key()) return true;
     doubt_ = peer::Doubt::unlisted_key;
     return false;
 }
 
 bool DoorClient::has_accepted_key() {
-    answered_.standing = standing_of(answered_.replica, keys_, pem_.server_keys().list());
+    answered_.standing = standing_of(answered_.replica, answered_.keys, pem_.server_keys().list());
     return peer_ ? answered_.standing == consensus::Standing::listed
                  : answered_.standing != consensus::Standing::unlisted;
 }

@@ -66,6 +66,7 @@ peer::Files certificate_files(const machine::Layout& layout, Ordinal self);
 struct OtherServer {
     Ordinal replica;  // that the certificate names
     consensus::Standing standing = consensus::Standing::unlisted;
+    consensus::KeyChain keys = {};  // that it has shown
 };
 
 // Sends nothing to a key that is not listed. Keeps its connection between calls. May be used from
@@ -93,7 +94,6 @@ class DoorClient {
     const std::optional<Ordinal> peer_;
     std::string url_;  // of the last call
     OtherServer answered_;
-    consensus::KeyChain keys_;  // of the last handshake
     std::optional<peer::Doubt> doubt_;
     peer::CurrentPem pem_;
     const peer::Judge judge_;

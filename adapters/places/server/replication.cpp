@@ -5,6 +5,7 @@
 #include "adapters/base/random.hpp"
 #include "adapters/clock/clock.hpp"
 #include "core/base/limits.hpp"
+#include "core/consensus/lock_out.hpp"
 #include "core/wire/consensus.hpp"
 
 namespace quorate::servers {
@@ -304,6 +305,9 @@ void Replication::take_receipt(const Result<std::string>& answer, const OtherSer
     if (!receipt || !is_valid(receipt->from) || receipt->from.boot == boot_ ||
         receipt->from.server.replica != from.replica)
         return;
+    // The other end can hold its answer back until after its key was refused.
+    if (const auto list = participant_ ? key_list_of(participant_->acceptor()) : std::nullopt)
+        if (standing_of(from.replica, from.keys, *list) == consensus::Standing::unlisted) return;
     const Instant now = clock::since_boot();
     if (given_up_by_.id.value == 0 && is_given_up_by(receipt->from, receipt->epoch, own_side())) {
         given_up_by_ = receipt->from.server;

@@ -31,6 +31,15 @@ bool signs_with_first(const Ca& ca) {
 }
 
 // Agents repeat each step, and one that was away may take an old one at any time.
+TEST(NextCa, IsTrustedWhateverFollowsTheCertificates) {
+    for (const char* junk :
+         {"x", "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n"}) {
+        Ca ca = make_ca().value();
+        ca.certificates += junk;
+        EXPECT_EQ(stage_of(trust_next_for_lock_out(ca, 1).value()), Stage::next_is_trusted) << junk;
+    }
+}
+
 TEST(Ca, OfALockOutIsNewWhateverRotationHadBegunAndEachStepActsOnce) {
     using enum RolloutPoint;
     for (const Ca& leaked : a_replacement(make_ca().value())) {

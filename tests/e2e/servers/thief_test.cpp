@@ -88,6 +88,9 @@ TEST_F(RobbedServers, LockOutAMachineThatKeepsCalling) {
     run_stolen_disk(c);
     ASSERT_EQ(command.await_exit(), 0) << text_of(dir() / "command.log");
 
+    EXPECT_THAT(text_of(dir() / "command.log"), HasSubstr("new secrets: a at " + at('a').address() +
+                                                          ", b at " + at('b').address() + "."));
+
     await_steady("ab");
     expect_all_replaced(before, at('b'));
     expect_none_on(c, secrets_of(at('b')));
@@ -237,7 +240,7 @@ TEST_F(LongRobbedServers, TakeBackANewDiskWhoseCommandNamesTheLockedOutServer) {
     at('b').must({"lock-out", "a"});
     at('d').power_off();
     fs::remove_all(at('d').dir());
-    at('d').start(at('d').server_command({"--server", at('a').door()}));
+    at('d').start({"--server", at('a').door()});
     await_steady("bcd");
 }
 

@@ -57,19 +57,24 @@ class CaDirectory final : public CaStore {
         if (!view.is_confirmed || !view.missing.empty())
             return refusal("no majority of the servers answers; see " + remote_.command("status"));
         const auto untrusted = QUORATE_TRY(ids_of(names, view));
-        if (view.state->desired.size() < untrusted.size() + 3)
-            warn("with fewer than 3 servers, the cluster does not serve while one restarts");
         auto begun = servers::begin_lock_out(servers::through_server(layout_), untrusted, rollout);
         if (!begun && begun.error().kind != FailureKind::unknown)
             return refusal(begun.error().what);
         if (!begun)
             begun.error().what += "; it may still begin, so see " + remote_.command("status");
+        if (begun && view.state->desired.size() < untrusted.size() + 3)
+            warn("with fewer than 3 servers, the cluster does not serve while one restarts");
+        note_staying(view, untrusted);
         return from_cluster(std::move(begun));
     }
     std::string left_after_lock_out() const override {
-        std::string text = "- Check that " + remote_.command("server list") +
-                           " shows only your servers, and that " + remote_.command("set") +
-                           " and the backup are as you left them.\n";
+        note_staying(servers::ask_view(layout_).value_or(consensus::ServerView()), {});
+        std::string text = "- These servers get the new secrets:";
+        for (const std::string& server : staying_)
+            text += " " + server + (server == *staying_.rbegin() ? "." : ",");
+        text +=
+            " If one is not yours, lock it out next, also if it has left again.\n- Check that " +
+            remote_.command("set") + " and the backup are as you left them.\n";
         if (present(layout_.adopted_members()))
             text +=
                 "- etcd has your own certificates, which Quorate does not change. Until you "
@@ -114,6 +119,17 @@ class CaDirectory final : public CaStore {
         return std::vector(ids.begin(), ids.end());
     }
 
+    // The thief may have joined with the token. When it has the new secrets, it leaves the list.
+    void note_staying(const consensus::ServerView& view,
+                      const std::vector<consensus::ServerId>& untrusted) const {
+        if (!view.state) return;
+        for (const auto& [replica, server] : view.state->servers)
+            if (!server.is_untrusted && std::ranges::count(untrusted, server.id) == 0) {
+                const std::string* address = view.addresses.find(replica);
+                staying_.insert(server.name + (address == nullptr ? "" : " at " + *address));
+            }
+    }
+
     // The agents would do this a moment later, but a script restarts its clients at once. The last
     // step of a rotation is refused while it fails.
     void update_clients() const {
@@ -125,6 +141,7 @@ class CaDirectory final : public CaStore {
 
     ServerRemote& remote_;
     const machine::Layout& layout_;
+    mutable std::set<std::string> staying_;  // as listed before and after a lock-out has begun
 };
 
 }  // namespace

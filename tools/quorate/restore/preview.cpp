@@ -35,6 +35,8 @@ std::string signature_in_words(const BackupOwner& owner, const Source& source) {
         return "It is NOT SIGNED, so any writer to the store may have made it";
     if (owner.signer == source.asker.signer) return "It is signed by this cluster's key";
     if (!source.signers.empty()) return "It is signed by the key that you gave";
+    if (!source.asker.signer.empty() && owner.lineage == source.asker.lineage)
+        return "It is NOT signed by this cluster's key, but by " + owner.signer;
     return "It is signed by " + owner.signer + "; to check that key against yours, add --signed-by";
 }
 

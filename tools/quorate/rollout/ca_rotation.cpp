@@ -127,7 +127,7 @@ Result<void> lock_out(Remote& target, CaStore& store, const std::vector<std::str
         << store.left_after_lock_out() << std::flush;
     QUORATE_TRY(watch_operation(target, id, timeout));
     const auto ca = QUORATE_TRY(with_cause(FailureCause::other, store.read()));
-    if (pki::stage_of(ca) != pki::Stage::settled)
+    if (pki::stage_of(ca) != pki::Stage::settled || ca.lock_out != 0)
         return failure_of(FailureCause::other,
                           "the restarts have ended, but the old CA is still trusted; run the "
                           "lock-out again");
