@@ -7,6 +7,7 @@
 #include "adapters/backup/manifest.hpp"
 #include "adapters/backup/packed.hpp"
 #include "adapters/backup/tail.hpp"
+#include "adapters/base/sha256.hpp"
 #include "adapters/json/field.hpp"
 #include "adapters/json/text.hpp"
 #include "core/rules/backup/signers.hpp"
@@ -22,6 +23,15 @@ std::string endorsement_object(const Manifest& snapshot, const std::string& key)
     constexpr std::size_t digits = 16;
     return snapshot.name + "." + key.substr(key.find(':') + 1, digits) +
            std::string(endorsement_suffix);
+}
+
+// Not its signature: for a weak key that a thief has chosen, one signature fits every text.
+std::string hash_as_written(Manifest snapshot) {
+    snapshot.signer = snapshot.written_by();
+    snapshot.replaced_keys.clear();  // an endorsement replaces them
+    Sha256 hash;
+    hash.add(to_json(snapshot));
+    return hex_of(hash.finish());
 }
 
 bool has_endorsement(const Listed& listed, const Manifest& snapshot, const std::string& key) {
@@ -44,8 +54,7 @@ Result<Endorsement> read_endorsement(store::ObjectStore& store, const Manifest& 
         return Result<void>();
     }));
     const nlohmann::json json = json_in(text);
-    if (text_field(json, "/signer") != snapshot.signer ||
-        text_field(json, "/signature") != snapshot.signature)
+    if (text_field(json, "/manifest") != hash_as_written(snapshot))
         return refused("is a forged manifest: it has changed since the new key endorsed it",
                        manifest_object(snapshot.name));
     Endorsement endorsement{snapshot.signer, {}};
@@ -61,8 +70,7 @@ Result<void> endorse(store::ObjectStore& store, const Listed& listed, const std:
     for (const Manifest& snapshot : listed.snapshots) {
         if (snapshot.signer != former || has_endorsement(listed, snapshot, key.public_key))
             continue;
-        nlohmann::json json = {{"signer", snapshot.written_by()},
-                               {"signature", snapshot.signature},
+        nlohmann::json json = {{"manifest", hash_as_written(snapshot)},
                                {"pieces", nlohmann::json::object()}};
         // Not only those in a row: one that covers others may be a forgery that fails here.
         for (const Piece& piece : all_pieces_of(listed.objects, snapshot)) {

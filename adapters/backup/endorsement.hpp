@@ -1,5 +1,5 @@
 // What the key that a lock-out has made says of a snapshot from before, in an object beside it: the
-// signature of its manifest, and the hash of each piece of its changes. The thief of the old key
+// hash of its manifest, and of each piece of its changes. The thief of the old key
 // can then neither add to that backup nor replace a part of it (core/rules/backup/signers.hpp).
 //     SNAPSHOT.FIRST-DIGITS-OF-THE-KEY.endorsed.zst
 #pragma once

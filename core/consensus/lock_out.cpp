@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/mix.hpp"
 #include "core/consensus/roster.hpp"
 #include "core/rules/adoption.hpp"
 
@@ -52,7 +53,8 @@ std::optional<Refused> lock_out(const LockOut& change, SharedState& state) {
                                "new secrets; name it in this command, or wait"};
     next.admissions += admissions_skipped(change.random);
     next.files = change.files.files;
-    ++next.files_revision;
+    // A request to join may wait in a queue with a revision that a thief has chosen.
+    next.files_revision += 1 + (mix(change.random, 0) >> 16);
     next.record->operation = change.restarts;
     next.record->operation->epoch = next.record->epoch;
     ++next.record->revision.value;

@@ -334,7 +334,7 @@ class RobbedCluster {
         std::vector<KeyChain> all(2, machines_[*stolen_].chain);
         all[1].insert(all[1].begin(), {ServerKey{"thief"}, newest_.state.admissions + 1});
         if (!is_locked_out_) return all;
-        for (const std::uint64_t ahead : {0U, 1U << 20, 1U << 31}) {
+        for (const std::uint64_t ahead : {0ULL, 1ULL << 20, 1ULL << 62}) {
             all.push_back(machines_[staying().front()].chain);
             all.back().insert(all.back().begin(),
                               {all[0].front().key, stolen_admissions_ + ahead + 1});
@@ -385,10 +385,13 @@ class RobbedCluster {
         return kind == 1 ? Message(Accept{proposal}) : Message(Chosen{proposal});
     }
 
-    // The server has checked the token before it learned of the lock-out.
+    // The server has checked the token before it learned of the lock-out, perhaps while the thief
+    // had it believe in a later revision.
     void join_with_old_token(std::size_t m) {
-        const AdmitServer applicant{
-            "thief", ServerId{UINT64_MAX}, {}, {ServerKey{"thief"}, stolen_token_revision_}};
+        const AdmitServer applicant{"thief",
+                                    ServerId{UINT64_MAX},
+                                    {},
+                                    {ServerKey{"thief"}, stolen_token_revision_ + below(3)}};
         carry_out(m, machines_[m].running->submit(
                          {RequestId{++last_id_}, applicant, now_ + seconds(5)}, now_));
     }

@@ -61,6 +61,14 @@ bool is_shared_path(const fs::path& path) {
            generation_at(path);
 }
 
+// As paths, a//b and a/b are equal. A thief could keep its own key under the second name.
+SharedTexts without_aliases(SharedTexts texts) {
+    std::erase_if(texts, [](const auto& text) {
+        return fs::path(text.first).lexically_normal().native() != text.first;
+    });
+    return texts;
+}
+
 pki::Ca ca_in(SharedTexts texts) {
     pki::Ca ca;
     for (const auto& [name, part] : ca_parts)
@@ -116,7 +124,7 @@ Result<SharedConfig> config_in(const SharedTexts& texts) {
     SharedConfig config;
     config.ca = ca_in(texts);
     const auto plain = plain_parts();
-    for (const auto& [name, text] : texts) {
+    for (const auto& [name, text] : without_aliases(texts)) {
         const fs::path path = name;
         if (const auto part = plain.find(path); part != plain.end())
             config.*part->second = text;
@@ -145,12 +153,13 @@ Result<SharedTexts> changed_texts(SharedTexts texts, const ConfigChange& change,
         if (const auto was = before.extract(name); !was || was.mapped() != text) texts[name] = text;
     for (const auto& [name, text] : before)
         texts.erase(name);
-    return texts;
+    return without_aliases(std::move(texts));
 }
 
 Result<void> copy_texts(SharedTexts texts, const Layout& layout, const std::string& own_etcd) {
     if (const pki::Ca ca = ca_in(texts); pki::read_ca(layout.pki()).value_or(std::nullopt) != ca)
         QUORATE_TRY(pki::write_ca(layout.pki(), ca));
+    texts = without_aliases(std::move(texts));
     std::erase_if(texts, [](const auto& text) { return !is_shared_path(text.first); });
     std::string& setup = texts[relative.setup()];
     if (!own_etcd.empty()) setup = QUORATE_TRY(setup_with_etcd(setup, layout, own_etcd));

@@ -246,7 +246,8 @@ std::optional<OtherServer> Door::caller_of(const http::Call& call) const {
     const auto replica = peer::agent_named(peer::names_shown(call.tls));
     if (!replica) return std::nullopt;
     const consensus::KeyList list = pem_.server_keys().list();
-    return OtherServer{*replica, standing_of(*replica, peer::keys_shown(call.tls, list), list)};
+    const consensus::KeyChain keys = peer::keys_shown(call.tls, list);
+    return OtherServer{*replica, standing_of(*replica, keys, list), keys};
 }
 
 void Door::answer_batch(const OtherServer& caller, const http::Call& call,
@@ -262,6 +263,14 @@ void Door::answer_batch(const OtherServer& caller, const http::Call& call,
     respond({400, "this is no batch of that server"});
 }
 
+// A request may wait for a thread until after its sender was locked out.
+Result<void> Door::check_still_listed(const OtherServer& caller) const {
+    if (standing_of(caller.replica, caller.keys, pem_.server_keys().list()) ==
+        consensus::Standing::listed)
+        return {};
+    return refused("the calling server is no longer listed in this cluster", "");
+}
+
 void Door::answer(const http::Call& call, const http::Respond& respond) {
     if (call.path == join_path) return answer_stranger(call, respond);
     const auto caller = caller_of(call);
@@ -272,21 +281,29 @@ void Door::answer(const http::Call& call, const http::Respond& respond) {
     if (caller->standing != consensus::Standing::listed)
         return respond({403, "the calling server is not listed in this cluster"});
     const auto work = questions::work_of_agent(std::string(call.body));
-    if (call.path == question_path && !work) return answer_question(call, respond);
+    if (call.path == question_path && !work) return answer_question(*caller, call, respond);
     Tasks& tasks = work > questions::Status::work ? request_tasks_ : tasks_;
-    tasks.run([this, respond, path = std::string(call.path), body = std::string(call.body)] {
-        const auto answer = path == question_path
-                                ? Result<std::string>(lines_.respond(body))
-                                : answer_command(layout_, self_, options_, path, body);
+    tasks.run([this, respond, from = *caller, path = std::string(call.path),
+               body = std::string(call.body)] {
+        const auto answer = [&]() -> Result<std::string> {
+            QUORATE_TRY(check_still_listed(from));
+            if (path == question_path) return lines_.respond(body);
+            return answer_command(layout_, self_, options_, path, body);
+        }();
         return std::function<void()>([respond, page = page_of(answer)] { respond(page); });
     });
 }
 
-void Door::answer_question(const http::Call& call, const http::Respond& respond) {
+void Door::answer_question(const OtherServer& caller, const http::Call& call,
+                           const http::Respond& respond) {
     // The asker waits only briefly for this one, so it must not wait for a thread.
     if (call.body.empty()) return respond(page_of(std::string()));
-    question_tasks_.run([this, respond, body = std::string(call.body)] {
-        return std::function<void()>([this, respond, page = page_of(lines_.respond(body))] {
+    question_tasks_.run([this, caller, respond, body = std::string(call.body)] {
+        const auto answer = [&]() -> Result<std::string> {
+            QUORATE_TRY(check_still_listed(caller));
+            return lines_.respond(body);
+        }();
+        return std::function<void()>([this, respond, page = page_of(answer)] {
             respond(page);
             close_lines_later();
         });

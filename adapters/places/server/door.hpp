@@ -36,7 +36,9 @@ class Door {
     std::optional<OtherServer> caller_of(const http::Call& call) const;
     void answer_batch(const OtherServer& caller, const http::Call& call,
                       const http::Respond& respond);
-    void answer_question(const http::Call& call, const http::Respond& respond);
+    Result<void> check_still_listed(const OtherServer& caller) const;
+    void answer_question(const OtherServer& caller, const http::Call& call,
+                         const http::Respond& respond);
     void close_lines_later();
     void answer_stranger(const http::Call& call, const http::Respond& respond);
     consensus::JoinReply for_applicant(consensus::JoinReply reply, consensus::ServerId id,

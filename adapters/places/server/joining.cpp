@@ -602,9 +602,11 @@ Result<StartOutcome> become_server(const machine::Layout& layout, const ServerSt
             break;
     }
     // The remembered token is the newest that this server knew; an old command may have expired.
-    const Token token = former && !(start.token && start.token->ends > clock::wall())
-                            ? Token{former->token}
-                            : start.token.value_or(Token{});
+    // In the first moments of a lock-out there is none.
+    const Token token =
+        former && !former->token.empty() && !(start.token && start.token->ends > clock::wall())
+            ? Token{former->token}
+            : start.token.value_or(Token{});
     if (token.text.empty() && !options.doors.empty())
         return refused(
             "needs --token or --token-file; quorate token create prints a token on any "

@@ -53,6 +53,11 @@ spec:
       message: {{ $agents }} may set only their own labels
       reason: Forbidden
     - expression: >-
+        variables.kind != 'pods' || object.status.?podIP.orValue('') == oldObject.status.?podIP.orValue('') &&
+        object.status.?podIPs.orValue([]) == oldObject.status.?podIPs.orValue([])
+      message: {{ $agents }} may change no pod's address
+      reason: Forbidden
+    - expression: >-
         !has(object.metadata.ownerReferences) || oldObject != null && has(oldObject.metadata.ownerReferences) &&
         object.metadata.ownerReferences == oldObject.metadata.ownerReferences
       message: {{ $agents }} may give no object an owner

@@ -222,6 +222,7 @@ TEST_F(AgentsRights, LetThemSetNeitherTheLabelsOfOthersNorAnOwner) {
           "--serviceaccount=" + space + ":q"});
     EXPECT_TRUE(
         eventually([&] { return patch_status(R"({"status": {"message": "x"}})").empty(); }));
+    EXPECT_THAT(patch_status(R"({"status": {"podIP": "10.0.0.9"}})"), HasSubstr("address"));
     EXPECT_THAT(patch_status(R"({"metadata": {"labels": {"release": null}}})"),
                 HasSubstr("own labels"));
 }

@@ -653,6 +653,15 @@ TEST_F(TailAfterLockOut, RefusesAPieceThatTheOldKeyHasReplaced) {
     EXPECT_TRUE(says(restore({new_key}, {.revision = before.revision}), "since the new key"));
 }
 
+TEST_F(TailAfterLockOut, RefusesAManifestThatTheOldKeyHasRewritten) {
+    const std::string new_key = replace_key();
+    Manifest forged = before.snapshot;
+    forged.content.keys = 1'000;
+    ASSERT_TRUE(sign(forged, protection.signing_key));
+    std::ofstream(place / manifest_object(forged.name)) << to_json(forged);
+    EXPECT_FALSE(restore({new_key}, {}, forged.name));
+}
+
 TEST_F(TailAfterLockOut, IsNotEndorsedInAStoreThatTheNewKeyReachesLate) {
     EXPECT_FALSE(restore({replace_key(hours(2))}, {.revision = before.revision}));
 }

@@ -566,6 +566,11 @@ spec:
       message: the agents of ns/q may set only their own labels
       reason: Forbidden
     - expression: >-
+        variables.kind != 'pods' || object.status.?podIP.orValue('') == oldObject.status.?podIP.orValue('') &&
+        object.status.?podIPs.orValue([]) == oldObject.status.?podIPs.orValue([])
+      message: the agents of ns/q may change no pod's address
+      reason: Forbidden
+    - expression: >-
         !has(object.metadata.ownerReferences) || oldObject != null && has(oldObject.metadata.ownerReferences) &&
         object.metadata.ownerReferences == oldObject.metadata.ownerReferences
       message: the agents of ns/q may give no object an owner

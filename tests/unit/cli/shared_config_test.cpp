@@ -73,5 +73,18 @@ TEST(SharedConfig, TheCopyOfAPartGoesWithIt) {
     EXPECT_TRUE(std::filesystem::is_empty(dir / "backup/credentials"));
 }
 
+TEST(SharedFiles, UnderASecondNameOfTheSamePathAreIgnored) {
+    const test::TempDir dir;
+    const machine::Layout layout{dir.path()};
+    machine::SharedConfig config;
+    config.token = "real";
+    machine::SharedTexts texts = texts_of(config);
+    texts["cluster//token"] = "planted";
+    for (int round = 0; round < 2; ++round) {
+        ASSERT_TRUE(copy_texts(texts, layout, ""));
+        EXPECT_EQ(read_file(layout.token()).value(), "real");
+    }
+}
+
 }  // namespace
 }  // namespace quorate::machine
