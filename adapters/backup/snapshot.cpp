@@ -159,7 +159,8 @@ bool is_unfinished(const std::string& object, const std::vector<store::Object>& 
 
 // What the store holds before a snapshot is begun. A key that may only write is enough for a
 // snapshot; then nothing is known.
-Result<std::vector<StoredBackup>> survey(store::ObjectStore& store, const Protection& protection) {
+Result<std::vector<StoredBackup>> survey(store::ObjectStore& store, const Origin& origin,
+                                         const Protection& protection) {
     auto listed = list_snapshots(store);
     if (!listed && listed.error().kind != FailureKind::refused)
         return tl::unexpected(listed.error());
@@ -176,6 +177,9 @@ Result<std::vector<StoredBackup>> survey(store::ObjectStore& store, const Protec
                                            clock::wall() - key.made_at, stored_backups(*listed));
         former && !protection.has_endorsed) {
         QUORATE_TRY(apply_endorsements(store, {*former}, *listed));
+        // A forgery of another lineage could pose as the cluster that went on from this one.
+        std::erase_if(listed->snapshots,
+                      [&](const Manifest& one) { return one.origin.lineage != origin.lineage; });
         QUORATE_TRY(endorse(store, *listed, *former, key));
         listed = QUORATE_TRY(list_snapshots(store));
     }
@@ -275,7 +279,7 @@ Result<NewSnapshot> take_snapshot(etcd::Client& member, const Origin& origin,
                                   store::ObjectStore& store, const fs::path& workplace,
                                   const Protection& protection, HistoryPosition differs_at,
                                   const fs::path& data) {
-    const auto before = QUORATE_TRY(survey(store, protection));
+    const auto before = QUORATE_TRY(survey(store, origin, protection));
     Manifest manifest;
     manifest.taken_at = clock::wall();
     manifest.origin = origin;
@@ -297,7 +301,7 @@ Result<NewSnapshot> take_snapshot(etcd::Client& member, const Origin& origin,
 
 Result<NewSnapshot> take_snapshot(const fs::path& db, const Origin& origin,
                                   store::ObjectStore& store, const Protection& protection) {
-    const auto before = QUORATE_TRY(survey(store, protection));
+    const auto before = QUORATE_TRY(survey(store, origin, protection));
     Manifest manifest;
     manifest.taken_at = clock::wall();
     manifest.origin = origin;

@@ -80,6 +80,16 @@ bool needs_other_votes(const KeyList& staying, const Proposal& accepted) {
     return lacks_majority(accepted.acceptors) || lacks_majority(accepted.former);
 }
 
+std::optional<Refused> check_votes_follow_list(const KeyList& staying, const Proposal& accepted) {
+    if (2 * staying.keys.size() <= accepted.state.servers.size() ||
+        !needs_other_votes(staying, accepted))
+        return std::nullopt;
+    return Refused{
+        Refusal::precondition,
+        "the servers that stay lack a majority of the votes; wait until all have joined. "
+        "If they have, the untrusted machine has changed the votes: restore on new machines"};
+}
+
 std::optional<Refused> check_all_answer(const KeyList& staying, const AcceptorSet& answering,
                                         const Proposal& accepted) {
     const SharedState& state = accepted.state;

@@ -257,8 +257,9 @@ std::optional<Refused> Participant::check_lock_out_may_begin() const {
         return Refused{Refusal::conflict, "the servers are agreeing on another lock-out"};
     SharedState tried = acceptor_.accepted->state;
     if (auto refusal = lock_out(*change, tried)) return refusal;
-    return check_all_answer(keys_that_stay(*change, acceptor_), acceptors_in_reach(),
-                            *acceptor_.accepted);
+    const KeyList staying = keys_that_stay(*change, acceptor_);
+    if (auto refusal = check_votes_follow_list(staying, *acceptor_.accepted)) return refusal;
+    return check_all_answer(staying, acceptors_in_reach(), *acceptor_.accepted);
 }
 
 void Participant::begin_round() {

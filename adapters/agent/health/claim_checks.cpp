@@ -60,7 +60,20 @@ CheckResult check_members(const AgentConfig& config, const Facts& facts) {
     for (const ListedMember& member : facts.own_list->members) {
         const auto replica = ordinal_of(facts, member);
         const ReplicaEntry* entry = replica ? facts.record->replicas.find(*replica) : nullptr;
-        if (entry != nullptr && entry->member_id == member.id) continue;
+        if (entry != nullptr && entry->member_id == member.id) {
+            // etcd dials each peer URL, also without TLS, and believes what answers there.
+            const std::string& own_url = facts.settings.address_of(*replica).peer_url;
+            if (config.adopted || member.peer_urls.size() < 2) continue;
+            result.truth = Truth::fails;
+            result.what = "the member of " + named({*replica}) +
+                          " has a peer URL that Quorate has not given it: " +
+                          member.peer_urls[member.peer_urls.front() == own_url ? 1 : 0];
+            result.next_step = {
+                "block that address, through which all data can be read and written; then run "
+                "etcdctl member update " +
+                hex(member.id) + " --peer-urls=" + own_url + ", and restart every member"};
+            return result;
+        }
         if (replica) {
             result.what = "the cluster record does not have the member of " + named({*replica});
             return result;

@@ -39,9 +39,8 @@ inline std::optional<std::string> key_to_endorse(const std::string& own,
     const auto has_signed = [&](const std::string& key) {
         return std::ranges::any_of(store, [&](const auto& one) { return one.owner.signer == key; });
     };
-    const auto last = std::ranges::find_if(replaced, has_signed);
-    if (last == replaced.end() || has_signed(own) || age > endorses_within) return std::nullopt;
-    return *last;
+    if (replaced.empty() || has_signed(own) || age > endorses_within) return std::nullopt;
+    return replaced.front();
 }
 
 }  // namespace quorate

@@ -209,6 +209,9 @@ TEST_F(AgentsRights, LetThemSetNeitherTheLabelsOfOthersNorAnOwner) {
     const Json owner = {{"apiVersion", "v1"}, {"kind", "Pod"}, {"name", "gone"}, {"uid", "1"}};
     EXPECT_THAT(replace_with("/metadata/ownerReferences", Json::array({owner})),
                 HasSubstr("an owner"));
+    EXPECT_THAT(replace_with("/immutable", true), HasSubstr("immutable"));
+    EXPECT_THAT(replace_with("/metadata/finalizers", Json::array({"a.b/c"})),
+                HasSubstr("finalizer"));
     EXPECT_EQ(replace_with("/data/key", "AAAA"), "");
 
     await("pods", "q-0", "/metadata/name", "q-0");

@@ -130,6 +130,26 @@ TEST_F(LongRobbedServers, GiveARemovedServerNoSecretAndNameIt) {
     EXPECT_EQ(secrets_of(at('a')), now);
 }
 
+TEST_F(LongRobbedServers, NameAPeerUrlThatAThiefHasAdded) {
+    form(3);
+    const auto set_urls = [&](const std::string& urls) {
+        const Ran ran = at('a').run_here({"sh", "-c",
+                                          ". " + at('a').layout().client_env().string() +
+                                              " && ETCDCTL_API=3 etcdctl member update " +
+                                              member_id(at('a'), "b") + " --peer-urls=" + urls});
+        ASSERT_EQ(ran.status, 0) << ran.err;
+    };
+    const std::string own = "https://server-1.quorate:2380";
+    set_urls("http://10.1.1.1:1," + own);
+    await("the URL in the status", [&] {
+        return at('a').quorate({"status"}).out.find("has not given it: http://10.1.1.1:1") !=
+               std::string::npos;
+    });
+    EXPECT_THAT(at('a').quorate({"status"}).out, HasSubstr("--peer-urls=" + own));
+    set_urls(own);
+    await_steady("abc");
+}
+
 TEST_F(LongRobbedServers, RefuseALockOutThatTheyCannotBegin) {
     form(3);
     const Words before = secrets_of(at('a'));

@@ -571,6 +571,11 @@ spec:
       message: the agents of ns/q may change no pod's address
       reason: Forbidden
     - expression: >-
+        object.metadata.?finalizers.orValue([]).all(one, oldObject != null && one in oldObject.metadata.?finalizers.orValue([])) &&
+        (variables.isFromBackup || !object.?immutable.orValue(false))
+      message: the agents of ns/q may make no object immutable, and add no finalizer
+      reason: Forbidden
+    - expression: >-
         !has(object.metadata.ownerReferences) || oldObject != null && has(oldObject.metadata.ownerReferences) &&
         object.metadata.ownerReferences == oldObject.metadata.ownerReferences
       message: the agents of ns/q may give no object an owner

@@ -124,6 +124,9 @@ Result<void> lock_out(Remote& target, CaStore& store, const std::vector<std::str
     const OperationId id = QUORATE_TRY(begin_lock_out(target, store, servers));
     std::cout
         << "every member restarts twice; then only the new CA is trusted. What is left to you:\n"
+        << "- Block the untrusted machine in a firewall now. Until the restarts end it can change "
+           "etcd's members, and so keep a way in. Then check that "
+        << target.command("status") << " says healthy.\n"
         << store.left_after_lock_out() << std::flush;
     QUORATE_TRY(watch_operation(target, id, timeout));
     const auto ca = QUORATE_TRY(with_cause(FailureCause::other, store.read()));

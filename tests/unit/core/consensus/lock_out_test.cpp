@@ -124,6 +124,13 @@ TEST_F(LockingOut, NeedsEveryServerThatStays) {
     EXPECT_EQ(refusal({ServerId{2}, ServerId{3}}), "");
 }
 
+TEST_F(LockingOut, IsRefusedIfAThiefHasGivenItselfMoreVotes) {
+    const KeyList staying = keys_that_stay(lock_out_of({ServerId{3}}), {{}, {}, three});
+    EXPECT_FALSE(check_votes_follow_list(staying, three));
+    three.acceptors.push_back({Ordinal{2}, AcceptorId{9}});
+    EXPECT_TRUE(check_votes_follow_list(staying, three));
+}
+
 TEST_F(LockingOut, AMachineThatShowedTheOldTokenIsNotAdmittedAfterwards) {
     const AdmitServer applicant{"d", ServerId{4}, {}, {{"d"}, state.files_revision}};
     ASSERT_FALSE(consensus::apply(lock_out_of({}), {}, state));
