@@ -161,6 +161,7 @@ TEST_F(AgentsRights, GiveNoTokenOfAnotherAccount) {
 TEST_F(AgentsRights, LetThemFillASecretThatNoUpgradeEmpties) {
     install("quorate.clients={shop}");
     ASSERT_TRUE(eventually([&] { return ensure("volume") == CaPlace::in_secret; }));
+    must({"kubectl", "wait", "--for=jsonpath={.data}", "secret/q-etcd-certs"});  // as in NOTES.txt
     const Json filled = ca();
     must(helm("quorate.clients={other}"));
     must({"helm", "uninstall", "q"});
