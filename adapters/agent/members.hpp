@@ -29,6 +29,12 @@ class Members {
     // Never null for an ordinal of the settings. Any thread may call.
     std::shared_ptr<etcd::Client> client(Ordinal ordinal);
 
+    // A new client. Refused: a URL is invalid, or differs from the cluster in its use of TLS.
+    Result<std::unique_ptr<etcd::Client>> client_at(const ReplicaAddress& address) const {
+        return etcd::Client::create({address.client_url, address.peer_url}, keys_.client,
+                                    keys_.peer);
+    }
+
     // The agent of this replica connected from this address and proved its identity. Any thread may
     // call.
     void came_from(Ordinal ordinal, const std::string& address);

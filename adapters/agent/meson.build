@@ -1,7 +1,7 @@
 adapters_agent = static_library('adapters_agent',
   'agent.cpp', 'backup.cpp', 'certificates.cpp', 'health/disk_probe.cpp', 'health/health.cpp',
   'comparison.cpp', 'db_reader.cpp', 'downgrade.cpp', 'journaling.cpp', 'members.cpp', 'names.cpp', 'outbox.cpp', 'peers.cpp', 'prober.cpp',
-  'service.cpp', 'store_feed.cpp', 'etcd_start.cpp',
+  'service.cpp', 'store_feed.cpp', 'etcd_command.cpp', 'etcd_start.cpp',
   'stop_request.cpp',
   'etcd_stop.cpp', 'control_plane.cpp', 'inbox.cpp', 'health/replica_health.cpp', 'reporter.cpp',
   'health/backup_reader.cpp', 'health/check_runner.cpp', 'health/claim_checks.cpp', 'health/start_checks.cpp',

@@ -1,10 +1,10 @@
 #include "adapters/agent/outbox.hpp"
 
 #include <algorithm>
-#include <cstdlib>
 #include <utility>
 
 #include "adapters/agent/downgrade.hpp"
+#include "adapters/agent/etcd_command.hpp"
 #include "adapters/agent/etcd_start.hpp"
 #include "adapters/agent/peers.hpp"
 #include "adapters/base/files.hpp"
@@ -74,35 +74,6 @@ Version last_release(const VolumeIdentity& identity) {
     const ReplicaEntry* entry =
         identity.record ? identity.record->replicas.find(identity.ordinal) : nullptr;
     return entry == nullptr ? Version{} : entry->etcd_version;
-}
-
-std::vector<std::string> etcd_environment() {
-    // Only the variables that etcd needs: ETCD_* variables would override flags
-    // (docs/etcd-facts.md#flags).
-    std::vector<std::string> environment;
-    for (const char* name : {"PATH", "HOME", "TMPDIR", "GOMAXPROCS", "GODEBUG"})
-        if (const char* value = std::getenv(name))
-            environment.push_back(std::string(name) + "=" + value);
-    return environment;
-}
-
-Result<process::Spec> etcd_command(const AgentConfig& config, const Settings& settings,
-                                   const StartEtcd& start) {
-    process::Spec spec;
-    spec.program = config.etcd;
-    if (!config.adopted) {
-        spec.arguments = etcd_arguments(config, settings, start);
-        spec.environment = etcd_environment();
-        return spec;
-    }
-    const std::filesystem::path& copy = config.paths.etcd_config;
-    auto launch = QUORATE_TRY(config.adopted->launch(adopted_etcd_changes(config, start), copy));
-    // On a full disk the last copy serves, if it is the same.
-    if (!launch.config_text.empty() && read_file(copy) != launch.config_text)
-        QUORATE_TRY(replace_file(copy, launch.config_text));
-    spec.arguments = std::move(launch.arguments);
-    spec.environment = std::move(launch.environment);
-    return spec;
 }
 
 SmallMap<Ordinal, MemberStatus> other_voters(const Prober& prober, Ordinal self) {

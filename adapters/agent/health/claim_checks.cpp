@@ -48,6 +48,33 @@ CheckOutcome check_own_certificates(const AgentConfig& config, etcd::Client& own
     return error.empty() ? check_passes() : causes::own_certificates_fail(error);
 }
 
+NextStep reset_of_peer_url(MemberId member, const std::string& url) {
+    return {"run etcdctl member update " + hex(member) + " --peer-urls=" + url};
+}
+
+// The peer URL of this member if `etcdctl member update` has replaced the one of its replica.
+std::optional<std::string> changed_peer_url(const AgentConfig& config, const Facts& facts,
+                                            Ordinal replica, MemberId id) {
+    const ListedMember* member = facts.own_list ? find_member(*facts.own_list, id) : nullptr;
+    if (config.adopted || member == nullptr) return std::nullopt;
+    for (const std::string& url : member->peer_urls)
+        if (url != facts.settings.address_of(replica).peer_url) return url;
+    return std::nullopt;
+}
+
+// A member that joins is given this URL, so it must work although the running ones may not need it.
+CheckOutcome check_changed_peer_url(const Members& members, ReplicaAddress address,
+                                    const std::string& url, MemberId id, ClusterId cluster) {
+    const NextStep reset = reset_of_peer_url(id, std::exchange(address.peer_url, url));
+    const auto client = members.client_at(address);
+    const std::string error =
+        client ? error_in((*client)->reach_peer_port(cluster, link_deadline)) : client.error().what;
+    if (error.empty()) return check_passes();
+    return check_fails("member " + address.name + " was given the peer URL " + url +
+                           ", which does not lead to it: " + error,
+                       reset);
+}
+
 CheckResult check_members(const AgentConfig& config, const Facts& facts) {
     CheckResult result{Check::members, Truth::unknown, config.self};
     result.what = "it has not read the members of etcd and the cluster record yet";
@@ -61,17 +88,13 @@ CheckResult check_members(const AgentConfig& config, const Facts& facts) {
         const auto replica = ordinal_of(facts, member);
         const ReplicaEntry* entry = replica ? facts.record->replicas.find(*replica) : nullptr;
         if (entry != nullptr && entry->member_id == member.id) {
-            // etcd dials each peer URL, also without TLS, and believes what answers there.
-            const std::string& own_url = facts.settings.address_of(*replica).peer_url;
-            if (config.adopted || member.peer_urls.size() < 2) continue;
+            const auto planted = changed_peer_url(config, facts, *replica, member.id);
+            if (!planted || member.peer_urls.size() < 2) continue;
             result.truth = Truth::fails;
             result.what = "the member of " + named({*replica}) +
-                          " has a peer URL that Quorate has not given it: " +
-                          member.peer_urls[member.peer_urls.front() == own_url ? 1 : 0];
-            result.next_step = {
-                "block that address, through which all data can be read and written; then run "
-                "etcdctl member update " +
-                hex(member.id) + " --peer-urls=" + own_url + ", and restart every member"};
+                          " has a peer URL that Quorate has not given it: " + *planted;
+            result.next_step =
+                reset_of_peer_url(member.id, facts.settings.address_of(*replica).peer_url);
             return result;
         }
         if (replica) {
@@ -181,7 +204,13 @@ void ClaimChecks::add_link_checks(std::vector<RunnableCheck>& checks, const Situ
         const std::string subject = hex(entry.member_id) + (theirs.answers ? " answers" : "");
         const ClusterId cluster = own.serves ? own.cluster_id : theirs.cluster_id;
         const ReplicaAddress& address = config_.network.members[target.value];
-        checks.push_back({Check::peer_port, target, subject, [=, this](const std::stop_token&) {
+        const MemberId id = entry.member_id;
+        const auto changed = changed_peer_url(config_, now.state.facts, target, id);
+        checks.push_back({Check::peer_port, target, subject + changed.value_or(""),
+                          [=, this](const std::stop_token&) {
+                              if (changed)
+                                  return check_changed_peer_url(members_, address, *changed, id,
+                                                                cluster);
                               const auto answer = members_.client(target)->reach_peer_port(
                                   cluster, link_deadline, environment_of_etcd(config_));
                               return link_outcome(config_, "peer port " + address.peer_url, target,

@@ -1,0 +1,48 @@
+#include "adapters/agent/etcd_command.hpp"
+
+#include <cstdlib>
+
+#include "adapters/base/files.hpp"
+#include "adapters/config/etcd_arguments.hpp"
+
+namespace quorate::agent {
+namespace {
+
+// etcd dials every peer URL in its member list, and takes raft messages from whatever answers at an
+// http:// one. Any client can add such a URL, and it outlasts a new CA. No flag forbids that, but
+// etcd obeys this variable, and nothing can listen on port 0 (docs/etcd-facts.md#plain-peer-urls).
+constexpr const char* no_plain_http = "HTTP_PROXY=http://127.0.0.1:0";
+
+std::vector<std::string> etcd_environment() {
+    // Only the variables that etcd needs: ETCD_* variables would override flags
+    // (docs/etcd-facts.md#flags).
+    std::vector<std::string> environment;
+    for (const char* name : {"PATH", "HOME", "TMPDIR", "GOMAXPROCS", "GODEBUG"})
+        if (const char* value = std::getenv(name))
+            environment.push_back(std::string(name) + "=" + value);
+    return environment;
+}
+
+}  // namespace
+
+Result<process::Spec> etcd_command(const AgentConfig& config, const Settings& settings,
+                                   const StartEtcd& start) {
+    process::Spec spec;
+    spec.program = config.etcd;
+    if (!config.adopted) {
+        spec.arguments = etcd_arguments(config, settings, start);
+        spec.environment = etcd_environment();
+        if (config.tls) spec.environment.emplace_back(no_plain_http);
+        return spec;
+    }
+    const std::filesystem::path& copy = config.paths.etcd_config;
+    auto launch = QUORATE_TRY(config.adopted->launch(adopted_etcd_changes(config, start), copy));
+    // On a full disk the last copy serves, if it is the same.
+    if (!launch.config_text.empty() && read_file(copy) != launch.config_text)
+        QUORATE_TRY(replace_file(copy, launch.config_text));
+    spec.arguments = std::move(launch.arguments);
+    spec.environment = std::move(launch.environment);
+    return spec;
+}
+
+}  // namespace quorate::agent
