@@ -317,11 +317,10 @@ Result<backup::Point> find_in_store(store::ObjectStore& store, const backup::Lis
                        source.place);
     // Any writer to the store can add a plain snapshot.
     if (point && !point->snapshot.encrypted && !source.private_key.empty())
-        return refused(
-            "the backup that would be used, " + point->snapshot.name +
-                ", is not encrypted, although --identity was given; if it is yours, "
-                "omit --identity; otherwise choose another with --signed-by or --snapshot",
-            source.place);
+        return refused("the backup that would be used, " + point->snapshot.name +
+                           ", is not encrypted, although --identity was given; if it is yours, "
+                           "omit --identity; otherwise choose another with --signed-by",
+                       source.place);
     return point;
 }
 

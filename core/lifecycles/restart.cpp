@@ -73,7 +73,8 @@ bool own_turn_is_over(const State& state) {
     // one.
     const Facts& facts = state.facts;
     const ReplicaEntry* entry = own_entry(facts);
-    return own_member_serves(state) && facts.health_problem.empty() && entry != nullptr &&
+    const bool is_healthy = own_member_serves(state) && facts.health_problem.empty();
+    return (is_healthy || lock_out_is_overdue(state)) && entry != nullptr &&
            entry->ready_for == facts.record->operation->id &&
            entry->generation == generation_in_use(facts.settings);
 }
@@ -179,12 +180,30 @@ bool stop_is_safe(const State& state) {
     return stop_is_deferred(state) ||
            (membership_is_settled(facts) && !unready_replica(facts, facts.settings.self));
 }
+// The exception to S23: writes may pause for a restart, but a thief cannot prevent it. While an
+// agent is away the lock-out could not end anyway.
+bool stop_is_forced(const State& state) {
+    return lock_out_is_overdue(state) && generation_is_unwanted(state) &&
+           other_agents_have_reported(state.facts);
+}
 bool stop_is_unsafe(const State& state) { return !stop_is_safe(state); }
+bool stop_is_ruled_out(const State& state) {
+    return stop_is_unsafe(state) && !stop_is_forced(state);
+}
+bool turn_must_be_taken(const State& state) {
+    return stop_is_forced(state) && !state.facts.record->turn && !cannot_write(state);
+}
+// Meanwhile a leader can hand over, and a server that has just returned can report anew.
+bool forced_stop_is_due(const State& state) {
+    const Facts& facts = state.facts;
+    return stop_is_forced(state) &&
+           state.now >= facts.operations.turn_seen_at + facts.settings.policy.stability_window;
+}
 bool turn_may_be_taken(const State& state) {
     return !state.facts.record->turn && !cannot_write(state) && stop_is_safe(state) &&
            (stop_is_deferred(state) || is_next_of_rollout(state));
 }
-bool turn_is_still_own(const State& state) { return has_turn(state) && stop_is_safe(state); }
+bool turn_is_still_own(const State& state) { return has_turn(state) && !stop_is_ruled_out(state); }
 bool turn_is_useless(const State& state) { return has_turn(state) && !cannot_write(state); }
 // The node may be shutting down while the store is away. Then the probes alone decide, and replicas
 // that were asked together go at different times. One that has just taken the turn goes first.
@@ -290,6 +309,8 @@ constexpr Rule<RestartState> rules[] = {
            "the replica with the turn did not come back; frees the turn"},
     {Y12,  waiting,  turn_may_be_taken,          take_turn, checking,
            "the quorum can spare this member; takes the turn to restart"},
+    {Y22,  waiting,  turn_must_be_taken,         take_turn, checking,
+           "the lock-out has waited too long for a healthy etcd; takes the turn to restart"},
 
     {wait, checking, turn_is_being_written},
     {Y13,  checking, stop_is_unwanted,           go_on,     idle,
@@ -298,8 +319,11 @@ constexpr Rule<RestartState> rules[] = {
            "the replica is not desired, or no turn can be given; the agent stops"},
     {Y15,  checking, lacks_turn,                 go_on,     waiting,
            "this replica did not get the turn"},
-    {Y16,  checking, stop_is_unsafe,             go_on,     waiting,
+    {Y16,  checking, stop_is_ruled_out,          go_on,     waiting,
            "the quorum can no longer spare this member"},
+    {Y23,  checking, forced_stop_is_due,         go_on,     ending,
+           "a thief may be holding the lock-out up; the agent stops, even if writes pause meanwhile"},
+    {wait, checking, stop_is_unsafe},
     {wait, checking, turn_is_too_new},
     {Y21,  checking, hand_over_is_due,           hand_over, checking,
            "this member leads; hands the leadership over, and stops once the others serve under the new leader"},

@@ -42,6 +42,9 @@ bool serves_but_stays_unhealthy(const State& state) {
 std::string start_failure(const State& state) {
     const Facts& facts = state.facts;
     if (!facts.settings.generation_failure.empty()) return facts.settings.generation_failure;
+    // A thief can cause all that follows, and would so keep the old CA trusted.
+    const bool needs_etcd = !is_lock_out(*facts.record->operation);
+    if (!needs_etcd) return {};
     if (state.replica.phase == ReplicaPhase::parked) {
         // The replica no longer shows this once it is back on its former configuration.
         // A step with an action is about the volume, and the replica goes on to show it.
@@ -88,9 +91,11 @@ ReplicaEntry own_report(const State& state) {
     entry.ready_for = is_up && facts.health_problem.empty() ? id_of(state) : OperationId{};
     const bool fails_trial = serving && is_open(state) && !facts.health_problem.empty() &&
                              facts.settings.generation == id_of(state);
+    const bool is_overdue = lock_out_is_overdue(state);
+    if (is_overdue) entry.ready_for = id_of(state);
     if (!facts.settings.generation_failure.empty())
         entry.generation = {};
-    else if (is_up && !fails_trial)
+    else if (is_overdue || (is_up && !fails_trial))
         entry.generation = facts.settings.generation;
     return entry;
 }

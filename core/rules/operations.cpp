@@ -85,6 +85,24 @@ bool is_lock_out(const Operation& operation) {
            (rollout->next != OperationId{} || rollout->previous != OperationId{});
 }
 
+bool lock_out_is_overdue(const State& state) {
+    const Facts& facts = state.facts;
+    if (!stage_is(facts, OperationStage::open) || !is_lock_out(*facts.record->operation))
+        return false;
+    const Span limit = Span{facts.settings.policy.unresponsive_after.us / 2} + time_for_data(facts);
+    return state.now >= facts.operations.stage_seen_at + limit;
+}
+
+bool other_agents_have_reported(const Facts& facts) {
+    return std::ranges::all_of(facts.desired->ordinals(), [&](Ordinal replica) {
+        const ReplicaEntry* entry = facts.record->replicas.find(replica);
+        const ProbeFact* probe = facts.probes.find(replica);
+        return replica == facts.settings.self ||
+               (entry != nullptr && entry->ready_for == facts.record->operation->id &&
+                (probe == nullptr || !probe->status.machine_is_away));
+    });
+}
+
 std::string refusal_of(const Operation& request, const Facts& facts) {
     if (!facts.record_unreadable.empty())
         return "the cluster record cannot be read: " + facts.record_unreadable;

@@ -20,6 +20,13 @@ bool stage_is(const Facts& facts, OperationStage stage);
 // One of the two rollouts of a lock-out. They change no setting that could keep a replica from
 // serving, so they wait for a silent one instead of being reverted.
 bool is_lock_out(const Operation& operation);
+// This agent has waited long enough for etcd in the open rollout of a lock-out. Until the old CA is
+// gone, a thief can keep etcd unhealthy or without a quorum at will. So from now on the rollout
+// needs only the agents, and nothing that etcd answers.
+bool lock_out_is_overdue(const State& state);
+// The agent of every other desired replica has reported to the running rollout, and no server is
+// known to be off.
+bool other_agents_have_reported(const Facts& facts);
 
 // Why this request cannot be written to the record; empty: it can.
 std::string refusal_of(const Operation& request, const Facts& facts);

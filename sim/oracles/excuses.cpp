@@ -145,6 +145,10 @@ constexpr ExcuseRow excuses[] = {
      "an adoption waits for the owner: a member has lost data or was given back, an alarm "
      "stands, the record is lost, or a person has changed the membership",
      "when all members are adopted"},
+    {Excuse::overdue_lock_out, ExcuseKind::excuse, "S23",
+     "a lock-out that has waited half of `unresponsive_after` restarts members that the quorum "
+     "needs, one at a time. No agent can tell a fault of etcd from one that a thief causes",
+     "with that rolling restart"},
     {Excuse::another_history, ExcuseKind::gap, "L1 L7",
      "after a majority of the volumes went back without a witness, a voter that had the later "
      "log can never follow the leader, and no agent finds that out: it has no agent yet, no "

@@ -50,6 +50,7 @@ enum class Excuse : std::uint8_t {
     undecided_content,
     quorum_lost,
     owner_repairs,
+    overdue_lock_out,
     another_history,
     unread_damage,
     count_,

@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "core/rules/operations.hpp"
 #include "core/rules/quorum.hpp"
 #include "sim/world/world.hpp"
 
@@ -93,8 +94,12 @@ void OperationChecks::stopping(std::uint8_t o) {
     // An agent whose clock stood still takes an old probe for a new one.
     const bool lost_time =
         world_.agents[o]->clock_stood_after(std::max(now - unknowable, Instant{}));
+    const bool is_overdue =
+        lock_out_opened_at_ && facts.record->turn == Ordinal{o} &&
+        now >= *lock_out_opened_at_ + Span{facts.settings.policy.unresponsive_after.us / 2};
     // A replica that was scaled down has stopped waiting, also if it is desired again by now.
     if (others < quorum(voters) &&
+        !findings_.excused(Excuse::overdue_lock_out, "S23", is_overdue) &&
         !findings_.excused(Excuse::just_scaled, "S23", world_.oracles.scaled_lately()) &&
         !findings_.excused(Excuse::changed_by_hand, "S23", surprised) &&
         !findings_.excused(Excuse::standing_clock, "S23", lost_time))
@@ -142,6 +147,10 @@ void OperationChecks::recorded(const ClusterRecord& record) {
     const Operation& operation = *record.operation;
     const auto [known, is_new] = stages_.emplace(operation.id.value, operation.stage);
     const OperationStage before = std::exchange(known->second, operation.stage);
+    if (!is_lock_out(operation) || operation.stage != OperationStage::open)
+        lock_out_opened_at_.reset();
+    else if (is_new)
+        lock_out_opened_at_ = world_.kernel.now;
     if (is_new || before == operation.stage) return;
     if (before >= OperationStage::done || operation.stage < before)
         report("S25", "the " + operation.title + " goes on after its end, or goes back");

@@ -4,6 +4,7 @@
 #include <array>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -37,6 +38,7 @@ class OperationChecks : private PartOfOracles {
     std::array<Instant, Network::size> stopped_at_{};
     std::array<bool, Network::size> stopped_without_record_{};
     Instant older_record_at_;
+    std::optional<Instant> lock_out_opened_at_;  // of its rollout that is open
 };
 
 }  // namespace quorate::sim

@@ -22,7 +22,7 @@ endforeach
 # Each release of etcd resolves the names of its peers in its own way.
 foreach release : ['3.4', '3.5', '3.6', '3.7']
   test('e2e-servers-all-' + release, servers_tests, suite: ['e2e', 'long'],
-    args: release == '3.6' ? [] : ['--gtest_filter=*Addresses*:*Ipv6*:*Upgrade*:*Patroni*'],
+    args: release == '3.6' ? [] : ['--gtest_filter=*Addresses*:*Ipv6*:*Upgrade*:*Patroni*:*WithoutTls*'],
     env: {'QUORATE_E2E_ETCD': release, 'QUORATE_BINARY': quorate.full_path()},
     depends: quorate, timeout: 5400)
 endforeach

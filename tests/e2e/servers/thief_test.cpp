@@ -1,5 +1,6 @@
 // A thief has the disks of a server, or a token. Each case plays a row of docs/security.md.
 #include <gmock/gmock.h>
+#include <poll.h>
 #include <signal.h>
 
 #include <random>
@@ -8,6 +9,7 @@
 #include "adapters/pki/signing_key.hpp"
 #include "adapters/process/pid_file.hpp"
 #include "adapters/servers/local_files.hpp"
+#include "adapters/servers/network.hpp"
 #include "tests/e2e/servers/machines.hpp"
 #include "tests/support/environment.hpp"
 
@@ -34,6 +36,25 @@ struct RobbedServers : Servers {
         local.self.admission = std::uint64_t{1} << 40;
         ASSERT_TRUE(servers::write_local_server(thief.layout(), local));
         thief.start();
+    }
+
+    // With a copy of a's certificates from before the first call.
+    Ran stolen_etcdctl(Words words) {
+        const fs::path pki = dir() / "stolen-pki";
+        if (!fs::exists(pki))
+            run({"cp", "--recursive", "--dereference", at('a').layout().pki(), pki});
+        words.insert(words.begin(), {"etcdctl", "--endpoints", at('a').url(2379), "--cacert",
+                                     pki / "ca.crt", "--cert", pki / "client.crt", "--key",
+                                     pki / "client.key", "--insecure-skip-tls-verify"});
+        return run(words);
+    }
+    void set_peer_urls(const std::string& member, const std::string& urls) {
+        const Ran ran = stolen_etcdctl({"member", "update", member, "--peer-urls", urls});
+        ASSERT_EQ(ran.status, 0) << ran.err;
+    }
+    void await_in_status(const std::string& text) {
+        await("in the status: " + text,
+              [&] { return at('a').quorate({"status"}).out.find(text) != std::string::npos; });
     }
 
     static Words secrets_of(const Machine& server) {
@@ -130,24 +151,70 @@ TEST_F(LongRobbedServers, GiveARemovedServerNoSecretAndNameIt) {
     EXPECT_EQ(secrets_of(at('a')), now);
 }
 
-TEST_F(LongRobbedServers, NameAPeerUrlThatAThiefHasAdded) {
+TEST_F(LongRobbedServers, NameAPeerUrlThatAThiefHasPlanted) {
     form(3);
-    const auto set_urls = [&](const std::string& urls) {
-        const Ran ran = at('a').run_here({"sh", "-c",
-                                          ". " + at('a').layout().client_env().string() +
-                                              " && ETCDCTL_API=3 etcdctl member update " +
-                                              member_id(at('a'), "b") + " --peer-urls=" + urls});
-        ASSERT_EQ(ran.status, 0) << ran.err;
-    };
+    const std::string b = member_id(at('a'), "b");
     const std::string own = "https://server-1.quorate:2380";
-    set_urls("http://10.1.1.1:1," + own);
-    await("the URL in the status", [&] {
-        return at('a').quorate({"status"}).out.find("has not given it: http://10.1.1.1:1") !=
-               std::string::npos;
-    });
-    EXPECT_THAT(at('a').quorate({"status"}).out, HasSubstr("--peer-urls=" + own));
-    set_urls(own);
+    set_peer_urls(b, "http://10.77.0.254:1," + own);
+    await_in_status("has not given it: http://10.77.0.254:1");
+    set_peer_urls(b, "https://10.77.0.254:2");
+    await_in_status("https://10.77.0.254:2, which does not lead to it");
+    await_in_status("etcdctl member update " + b + " --peer-urls=" + own);
+    set_peer_urls(b, own);
+    at('a').must({"wait"});
+}
+
+// etcd tries the URLs of a member in sorted order, so the plain one comes first.
+TEST_F(RobbedServers, DialNoPeerUrlWithoutTls) {
+    form_empty(1);
+    const auto plain = servers::hold_port("10.77.0.254", 7001).value();
+    const auto with_tls = servers::hold_port("10.77.0.254", 7002).value();
+    const auto was_dialled = [](const FileDescriptor& port) {
+        pollfd waiting{port.get(), POLLIN, 0};
+        return ::poll(&waiting, 1, 0) > 0;
+    };
+    const Ran added = stolen_etcdctl({"member", "add", "thief", "--learner", "--peer-urls",
+                                      "http://10.77.0.254:7001,https://10.77.0.254:7002"});
+    ASSERT_EQ(added.status, 0) << added.err;
+    await("a connection", [&] { return was_dialled(*plain) || was_dialled(*with_tls); });
+    EXPECT_FALSE(was_dialled(*plain));
+}
+
+TEST_F(LongRobbedServers, EndALockOutWhileTheThiefKeepsAddingMembers) {
+    form(3, {"--set", "unresponsive_after=20s"});
+    const Words before = secrets_of(at('a'));
+    const Words add{"member", "add", "thief", "--peer-urls", "https://10.77.0.254:7002"};
+    await("the thief's member", [&] { return stolen_etcdctl(add).status == 0; });
+    {
+        const std::jthread thief([&](const std::stop_token& stop) {
+            while (!stop.stop_requested())
+                stolen_etcdctl(add);
+        });
+        at('a').must({"lock-out", "--secrets"});
+    }
+    EXPECT_TRUE(lock_out_has_ended(before, "abc"));
+    EXPECT_NE(stolen_etcdctl({"put", "thief", "1"}).status, 0);
     await_steady("abc");
+    write_with_new_files("abc");
+    expect_no_write_lost();
+}
+
+TEST_F(LongRobbedServers, EndALockOutInWhichTheThiefHasDestroyedTheQuorum) {
+    form(3, {"--set", "unresponsive_after=10s"});
+    const Words before = secrets_of(at('a'));
+    int port = 7000;
+    for (const auto& id :
+         {member_id(at('a'), "a"), member_id(at('a'), "b"), member_id(at('a'), "c")})
+        set_peer_urls(id, "http://10.77.0.254:" + std::to_string(++port));
+    const Ran ran = at('a').quorate({"lock-out", "--secrets"});
+    EXPECT_THAT(ran.out, HasSubstr("Quorate's secrets are replaced")) << ran.err;
+    EXPECT_TRUE(lock_out_has_ended(before, "abc"));
+    await_in_status("recover plan");
+    const auto plan = nlohmann::json::parse(at('a').must({"recover", "plan", "--output", "json"}));
+    at('a').must({"recover", "apply", "--approve", plan["plan_id"]});
+    await_steady("abc");
+    write_with_new_files("abc");
+    expect_no_write_lost();
 }
 
 TEST_F(LongRobbedServers, RefuseALockOutThatTheyCannotBegin) {

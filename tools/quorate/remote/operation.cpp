@@ -193,6 +193,10 @@ Result<void> watch_operation(Remote& target, OperationId id, Span timeout) {
                                   target.command("explain"));
         progress.show_step(*watched.report());
         if (watched.has_ended() && has_settled(operation, *status)) return {};
+        if (watched.has_ended() && is_lock_out(operation) && status->parked)
+            return failure_of(FailureCause::refusal,
+                              operation.title + ": done, but the cluster waits for a person; see " +
+                                  target.command("status"));
         const auto left_out = servers_left_out(target, watched, *status);
         for (const Replica& server : left_out)
             std::cout << server.name << " has not answered; if it is lost for good, run: "

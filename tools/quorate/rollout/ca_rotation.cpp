@@ -117,6 +117,13 @@ Result<OperationId> begin_lock_out(Remote& target, CaStore& store,
     return id;
 }
 
+// `id`: of either of its rollouts.
+bool lock_out_is_done(Remote& target, OperationId id) {
+    const auto last = last_operation(target).value_or(std::nullopt);
+    return last && last->stage == OperationStage::done &&
+           (last->id == id || last->id == pki::second_rollout_of(id));
+}
+
 }  // namespace
 
 Result<void> lock_out(Remote& target, CaStore& store, const std::vector<std::string>& servers,
@@ -124,11 +131,13 @@ Result<void> lock_out(Remote& target, CaStore& store, const std::vector<std::str
     const OperationId id = QUORATE_TRY(begin_lock_out(target, store, servers));
     std::cout
         << "every member restarts twice; then only the new CA is trusted. What is left to you:\n"
-        << "- Block the untrusted machine in a firewall now. Until the restarts end it can change "
-           "etcd's members, and so keep a way in. Then check that "
+        << "- Block the untrusted machine in a firewall now. Until the restarts end it can read "
+           "and change etcd's data and members. Then check that "
         << target.command("status") << " says healthy.\n"
         << store.left_after_lock_out() << std::flush;
-    QUORATE_TRY(watch_operation(target, id, timeout));
+    // The thief may have left a cluster that needs a person, and be locked out all the same.
+    const Result<void> watched = watch_operation(target, id, timeout);
+    if (!watched && !lock_out_is_done(target, id)) return watched;
     const auto ca = QUORATE_TRY(with_cause(FailureCause::other, store.read()));
     if (pki::stage_of(ca) != pki::Stage::settled || ca.lock_out != 0)
         return failure_of(FailureCause::other,
@@ -136,7 +145,7 @@ Result<void> lock_out(Remote& target, CaStore& store, const std::vector<std::str
                           "lock-out again");
     std::cout << "Quorate's secrets are replaced; now do what is left to you, as listed above"
               << std::endl;
-    return {};
+    return watched;
 }
 
 Result<void> rotate_ca(Remote& target, CaStore& store, CaRollout step, Span timeout) {

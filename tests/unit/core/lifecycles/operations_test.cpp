@@ -593,6 +593,36 @@ TEST(Restart, HandsLeadershipToTheMemberThatWasRestartedLast) {
     state.facts.probes[Ordinal{1}].healthy_since = now - seconds(5);
     EXPECT_EQ(member_id(2), command_of<StopEtcd>(turn_process(state)).successor);
 }
+// No member has served since the rollout of a lock-out began, so long ago.
+State held_up(State state, Span span) {
+    state.facts.record->operation->what = Rollout{.next = OperationId{99}};
+    state.facts.operations.stage_seen_at = now - span;
+    none_serves(state, span);
+    return state;
+}
+TEST(OverdueLockOut, RestartsAMemberWithoutAQuorum) {
+    EXPECT_EQ("none", moved(turn_restart(held_up(rolling(2), seconds(59)))));
+    State state = held_up(rolling(2), seconds(61));
+    EXPECT_EQ("Y22 WriteRecord -> checking", moved(turn_restart(state)));
+    state.restart.phase = RestartPhase::checking;
+    EXPECT_EQ("none", moved(turn_restart(with_turn(state, 2, seconds(4)))));
+    EXPECT_EQ("Y23 -> ending", moved(turn_restart(with_turn(state, 2, seconds(5)))));
+}
+TEST(OverdueLockOut, WaitsForEveryAgent) {
+    State unreported = held_up(rolling(2), minutes(5));
+    State off = unreported;
+    entry_of(unreported, 1).ready_for = {};
+    off.facts.probes[Ordinal{1}].status.machine_is_away = true;
+    EXPECT_EQ("none", moved(turn_restart(unreported)));
+    EXPECT_EQ("none", moved(turn_restart(off)));
+}
+TEST(OverdueLockOut, CountsARestartWhoseEtcdKeepsExiting) {
+    State state = held_up(rolling(2), seconds(61));
+    state.facts.settings.generation = id;
+    state.process.failures = 3;
+    EXPECT_EQ("T06", answer(turn_rollout(state)));
+    EXPECT_EQ(id, written(turn_rollout(state)).replicas.find(Ordinal{2})->generation);
+}
 TEST(Turn, IsUsedOrGivenBackByItsHolder) {
     EXPECT_EQ("Y09 -> checking", moved(turn_restart(with_turn(terminating(2), 2))));
     EXPECT_EQ("Y10 WriteRecord -> waiting",
