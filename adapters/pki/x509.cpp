@@ -93,8 +93,8 @@ bool set_serial(X509* certificate) {
 }
 
 // A leaf never outlives its CA.
-bool set_life(X509* certificate, Span life, X509* issuer, Instant now) {
-    if (ASN1_TIME_set(X509_getm_notBefore(certificate), to_seconds(now - backdate)) == nullptr)
+bool set_life(X509* certificate, Span life, X509* issuer, Instant now, Span early = backdate) {
+    if (ASN1_TIME_set(X509_getm_notBefore(certificate), to_seconds(now - early)) == nullptr)
         return false;
     const Time end(ASN1_TIME_set(nullptr, to_seconds(now + life)));
     if (!end) return false;
@@ -171,6 +171,18 @@ Result<Identity> issue(const Order& order, const std::string& where) {
     made.certificate = signed_certificate(order, made.key.get());
     if (!made.certificate) return refused("cannot create a certificate: " + openssl_text(), where);
     return made;
+}
+
+Result<void> sign_again(X509* certificate, const Identity& issuer, Instant now,
+                        const std::string& where) {
+    const Span life = end_of(certificate) - begin_of(certificate);
+    // A short life must not be due again at once.
+    const Span early = std::min(backdate, Span{life.us / 4});
+    if (set_serial(certificate) &&
+        set_life(certificate, Span{life.us - early.us}, issuer.certificate.get(), now, early) &&
+        X509_sign(certificate, issuer.key.get(), EVP_sha256()) != 0)
+        return {};
+    return refused("cannot create a certificate: " + openssl_text(), where);
 }
 
 Result<std::string> encoded(X509* certificate, const std::string& where) {

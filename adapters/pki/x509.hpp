@@ -38,6 +38,9 @@ struct Order {
 };
 // The key with its certificate. `where`: for errors.
 Result<Identity> issue(const Order& order, const std::string& where);
+// Gives it a new serial number, and a life as long as its present one.
+Result<void> sign_again(X509* certificate, const Identity& issuer, Instant now,
+                        const std::string& where);
 
 // As PEM.
 Result<std::string> encoded(X509* certificate, const std::string& where);

@@ -6,10 +6,25 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 
 namespace quorate {
 
 enum class Manager : std::uint8_t { none, owner, quorate };
+
+// Of a member that kubeadm runs in a static pod. Its owner's manager is the kubelet, and Quorate
+// writes a unit of its own, which does not start while the pod's manifest exists. So `configured`
+// is Quorate only with that unit and without the manifest.
+struct StaticPodFacts {
+    bool has_unit = false;
+    bool unit_runs = false;
+    bool pod_runs = false;
+    // Its manifest is gone, and its etcd only waits for watches, or the kubelet does not stop it.
+    bool pod_lingers = false;
+    bool is_last_agent = false;
+    // This run of the command has made kubeadm's configuration agree with the goal.
+    bool is_declared = false;
+};
 
 struct ServerAdoptionFacts {
     Manager goal = Manager::quorate;
@@ -32,6 +47,7 @@ struct ServerAdoptionFacts {
     bool only_member_lingers = false;
     bool has_failed = false;  // the time is over, or etcd will not serve without a person
     bool is_forced = false;   // a person accepts an outage, and a record that is not written
+    std::optional<StaticPodFacts> pod = {};
 };
 
 enum class ServerAdoptionStep : std::uint8_t {
@@ -43,6 +59,12 @@ enum class ServerAdoptionStep : std::uint8_t {
     restart,
     stop,
     end_former_etcd,
+    // Only for a static pod. There `configure` moves the manifest, and `stop` finds the unit
+    // stopped.
+    write_unit,
+    stop_unit,
+    remove_unit,
+    declare,  // in kubeadm's configuration: etcd is external, or for the owner local again
     finish,
     go_back,  // the owner's manager becomes the goal
     give_up,  // this run ends, and leaves the member as it is

@@ -189,6 +189,10 @@ void Owner::carry_out(std::uint8_t o, Command& command) {
     switch (command.next) {
         case ServerAdoptionStep::wait:
         case ServerAdoptionStep::take_snapshot:
+        case ServerAdoptionStep::write_unit:
+        case ServerAdoptionStep::stop_unit:
+        case ServerAdoptionStep::remove_unit:
+        case ServerAdoptionStep::declare:
         case ServerAdoptionStep::end_former_etcd:  // a simulated etcd has no watches to wait for
             return;
         case ServerAdoptionStep::claim:

@@ -3,5 +3,5 @@ adapters_machine_place = static_library('adapters_machine_place',
   'starting_config.cpp',
   # Not in adapters_machine, which also serves programs that have no loop.
   '../../machine/file_watch.cpp',
-  include_directories: root, link_with: [adapters_agent, adapters_migration, adapters_servers],
+  include_directories: root, link_with: [adapters_agent, adapters_kubeadm, adapters_migration, adapters_servers],
   dependencies: [light, json, threads], override_options: together)

@@ -36,7 +36,8 @@ fs::path claim_path() { return migration::MigrationFiles(relative.cluster()).cla
 
 std::vector<fs::path> fixed_paths() {
     std::vector<fs::path> paths{relative.setup(), backup_settings_file(relative),
-                                relative.adopted_members(), claim_path()};
+                                relative.adopted_members(), claim_path(),
+                                kubeadm::settings_file(relative)};
     for (const auto& [path, part] : plain_parts())
         paths.push_back(path);
     return paths;
@@ -116,6 +117,7 @@ SharedTexts texts_of(const SharedConfig& config) {
         texts[generation_file(relative, id)] = generation_text(generation);
     if (!config.adopted.empty())
         texts[relative.adopted_members()] = agent::adopted_members_text(config.adopted);
+    if (config.kubeadm) texts[kubeadm::settings_file(relative)] = settings_text(*config.kubeadm);
     if (config.migration) texts[claim_path()] = claim_text(*config.migration);
     return texts;
 }
@@ -138,6 +140,8 @@ Result<SharedConfig> config_in(const SharedTexts& texts) {
             config.generations[*id] = QUORATE_TRY(parse_generation(text, path));
         else if (path == relative.adopted_members())
             config.adopted = QUORATE_TRY(agent::parse_adopted_members(text, path));
+        else if (path == kubeadm::settings_file(relative))
+            config.kubeadm = QUORATE_TRY(kubeadm::parse_settings(text, path));
         else if (path == claim_path())
             config.migration = QUORATE_TRY(migration::parse_claim(text, path));
     }

@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "adapters/config/backup_settings.hpp"
+#include "adapters/kubeadm/shared_settings.hpp"
 #include "adapters/migration/state.hpp"
 #include "adapters/pki/ca.hpp"
 #include "adapters/places/machine/generations.hpp"
@@ -35,6 +36,7 @@ struct SharedConfig {
     std::map<OperationId, Generation> generations;
     std::vector<ReplicaAddress> adopted;  // empty: the cluster is not an adopted one
     std::optional<migration::MigrationClaim> migration;
+    std::optional<kubeadm::SharedSettings> kubeadm;
     bool operator==(const SharedConfig&) const = default;
 };
 

@@ -114,7 +114,8 @@ Result<bool> another_door_is_open(const ServerOptions& options) {
 
 Result<void> found_by_adoption(const machine::Layout& layout, const ServerOptions& options,
                                const std::vector<ReplicaAddress>& members, ClusterRecord record,
-                               consensus::SetClaim first) {
+                               consensus::SetClaim first,
+                               std::optional<kubeadm::SharedSettings> of_kubeadm) {
     first.name = options.name;
     first.id.value = random_number();
     const pki::ServerIdentity identity = QUORATE_TRY(pki::new_server_identity());
@@ -124,6 +125,7 @@ Result<void> found_by_adoption(const machine::Layout& layout, const ServerOption
     const machine::Setup setup = QUORATE_TRY(adopted_setup(options));
     machine::SharedConfig config = QUORATE_TRY(first_config(options, {}, setup));
     config.adopted = members;
+    config.kubeadm = std::move(of_kubeadm);
     state.files = QUORATE_TRY(shared_files_of(texts_of(config)));
     return fill_directory(layout, [&](const machine::Layout& filled) {
         return write_server(filled, {*server_with_id(state, first.id), options}, identity,

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "adapters/config/owners_etcd.hpp"
+#include "adapters/kubeadm/shared_settings.hpp"
 #include "adapters/servers/local_files.hpp"
 #include "adapters/servers/network.hpp"
 #include "adapters/servers/token.hpp"
@@ -26,7 +27,8 @@ Result<bool> another_door_is_open(const ServerOptions& options);
 // The first server. `record`: from adopted_record().
 Result<void> found_by_adoption(const machine::Layout& layout, const ServerOptions& options,
                                const std::vector<ReplicaAddress>& members, ClusterRecord record,
-                               consensus::SetClaim first);
+                               consensus::SetClaim first,
+                               std::optional<kubeadm::SharedSettings> of_kubeadm);
 
 // Has the servers make the change: through the one of this directory if it runs, or else through
 // the door of another, with `token`. Fills the directory if that lists a new server. The change

@@ -9,6 +9,7 @@
 #include "adapters/base/reserve.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/config/owners_etcd.hpp"
+#include "adapters/kubeadm/node.hpp"
 #include "adapters/machine/file_watch.hpp"
 #include "adapters/machine/sockets.hpp"
 #include "adapters/migration/state.hpp"
@@ -18,6 +19,7 @@
 #include "adapters/places/server/agent_keeper.hpp"
 #include "adapters/places/server/directory.hpp"
 #include "adapters/places/server/door.hpp"
+#include "adapters/places/server/kubeadm_watch.hpp"
 #include "adapters/places/server/server_place.hpp"
 #include "adapters/places/server/shared_files.hpp"
 #include "adapters/process/output_spool.hpp"
@@ -88,6 +90,9 @@ class Server {
     Result<ServerEnd> run() {
         QUORATE_TRY(read_identity(layout_));
         adopted_ = agent::read_adopted_members(layout_).value_or(adopted_);
+        if (const auto etcd = agent::read_owners_etcd(layout_).value_or(std::nullopt);
+            etcd && kubeadm::replaces_static_pod(etcd->start()))
+            kubeadm_.emplace(loop_, layout_, local_.self, printer());
         // The shared state brings a lost CA back, and the agent reports what is wrong after that.
         if (const auto followed = follow_network(); !followed) print(text_of(followed.error()));
         QUORATE_TRY(door_.open());
@@ -141,7 +146,10 @@ class Server {
     void tend_children() {
         if (is_stopping_ || is_pausing_) return;
         if (layout_.is_of_up() && present(layout_.paused())) return pause();
-        if (copied_) keeper_.agent().allow_start(true);
+        const bool holds_agent = kubeadm_ && !kubeadm_->look();
+        if (copied_ || holds_agent) keeper_.agent().allow_start(!holds_agent);
+        // At SIGTERM it would stop its etcd.
+        if (holds_agent) keeper_.agent().signal(SIGKILL);
         const bool may_migrate =
             replication_.view().is_confirmed || clock::since_boot() >= migrates_alone_at_;
         migration_.allow_start(may_migrate &&
@@ -305,6 +313,8 @@ class Server {
     void probed(const questions::MemberService& service) {
         serves_ = service.voter != MemberId{};
         tend_reserve();
+        if (kubeadm_ && copied_ && copied_->record)
+            kubeadm_->follow(*copied_->record, service.voter);
         replication_.note_voter(service.voter);
         if (std::exchange(agent_trouble_, service.trouble) != service.trouble &&
             !service.trouble.empty()) {
@@ -355,6 +365,7 @@ class Server {
     AgentKeeper keeper_;
     process::Keeper migration_;
     machine::DirectoryWatch pause_watch_;
+    std::optional<KubeadmWatch> kubeadm_;
 };
 
 }  // namespace

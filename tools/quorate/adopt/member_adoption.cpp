@@ -10,6 +10,7 @@
 #include "adapters/base/random.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/disk/examine.hpp"
+#include "adapters/kubeadm/paths.hpp"
 #include "adapters/places/server/directory.hpp"
 #include "adapters/process/etcd_binary.hpp"
 #include "adapters/questions/ask_status.hpp"
@@ -19,12 +20,14 @@
 #include "core/rules/adoption.hpp"
 #include "core/rules/etcd_versions.hpp"
 #include "core/rules/migration_mark.hpp"
+#include "tools/quorate/adopt/pod_handover.hpp"
 #include "tools/quorate/etcd_access.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/places/server.hpp"
 #include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/restore/first_snapshot.hpp"
 #include "tools/quorate/server/start.hpp"
+#include "tools/quorate/systemd/pod_unit.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -61,7 +64,9 @@ struct Members {
 class MemberAdoption {
   public:
     MemberAdoption(const EtcdUnit& unit, const machine::Layout& layout, AdoptionRequest request)
-        : unit_(unit), layout_(layout), request_(std::move(request)) {}
+        : unit_(unit), layout_(layout), request_(std::move(request)) {
+        if (unit.replaces_pod()) pod_.emplace(unit, layout);
+    }
 
     Result<void> run() {
         QUORATE_TRY(with_cause(FailureCause::refusal, prepare()));
@@ -105,7 +110,7 @@ class MemberAdoption {
         members_ = plan.members;
         self_ = plan.self;
         options_ = QUORATE_TRY(servers::adopters_options(members_, self_, request_.port_base));
-        options_.etcd = etcd_->start().command.front();
+        options_.etcd = pod_ ? kubeadm::etcd_program.string() : etcd_->start().command.front();
         options_.config_dir = service_config_dir;
         if (plan.has_agents && !request_.join_token && !knows_other_agents())
             return needs_join_token();
@@ -130,8 +135,9 @@ class MemberAdoption {
         DiskReport data;
         if (!etcd_ || !disk::examine_etcd(etcd_->data_directory(), data, etcd_->wal_directory()))
             return {};
-        const auto binary = QUORATE_TRY(process::find_etcd(etcd_->start().command.front()));
         const Version written = parse_version(data.cluster_version);
+        if (pod_) return pod_->check_image_reads(written);
+        const auto binary = QUORATE_TRY(process::find_etcd(etcd_->start().command.front()));
         if (!binary_is_older(binary.version, written)) return {};
         return refused(
             "is etcd " + to_text(binary.version) + ", and the cluster runs " + minor_text(written) +
@@ -143,6 +149,7 @@ class MemberAdoption {
         facts_.goal = goal;
         facts_.is_claimed = facts_.has_restarted = facts_.has_failed = false;
         facts_.is_forced = request_.is_forced;
+        if (pod_) pod_->begin();
         deadline_ = clock::since_boot() + request_.timeout;
     }
 
@@ -212,6 +219,7 @@ class MemberAdoption {
         const UnitState unit = QUORATE_TRY(unit_.state());
         facts_.configured = unit.configured;
         facts_.running = unit.running;
+        if (pod_) facts_.pod = pod_->observe(unit, !knows_other_agents());
         if (!facts_.has_restarted) former_pid_ = unit.pid;
         facts_.only_member_lingers = members_.size() == 1 && facts_.has_restarted && unit.pid > 0 &&
                                      unit.pid == former_pid_ &&
@@ -219,13 +227,18 @@ class MemberAdoption {
         // The command may have begun between the end of the owner's etcd and the first start.
         if (!etcd_) read_noted_start();
         // An etcd that is stopping would let each question wait for its deadline.
-        now_ = facts_.has_restarted && unit.pid == former_pid_ ? Members{} : ask_members();
+        const bool is_stopping = pod_ ? unit.running != unit.configured && unit.pid == 0
+                                      : facts_.has_restarted && unit.pid == former_pid_;
+        now_ = is_stopping ? Members{} : ask_members();
         const bool is_the_former = facts_.has_restarted && unit.running != unit.configured;
         // A member that refuses this command serves its other clients.
         facts_.own_serves = (now_.own.serves || now_.own.refuses_agents) && !is_the_former;
         facts_.own_leads = now_.own.leader == now_.own.member_id && now_.successor != MemberId{};
         facts_.others_serve = now_.others_serve;
-        if (facts_.goal == Manager::owner && !facts_.has_restarted) facts_.has_data = has_data();
+        // An agent that was stopped no longer says that it has refused the data.
+        const bool stays_lost = pod_ && !facts_.pod->unit_runs && !facts_.has_data;
+        if (facts_.goal == Manager::owner && !facts_.has_restarted && !stays_lost)
+            facts_.has_data = has_data();
         observe_record();
         if (facts_.has_restarted && unit.has_failed)
             note_failure({FailureKind::refused, "has failed; see journalctl --unit " + unit_.name(),
@@ -261,7 +274,17 @@ class MemberAdoption {
                 if (const auto own = new_client(members_[self_.value]))
                     std::ignore = own->move_leader(now_.successor, etcd_deadline);
                 return {};
+            case ServerAdoptionStep::write_unit:
+                QUORATE_TRY(write_pod_unit(etcd_->start()));
+                return put_agent_into(unit_, layout_, *etcd_, QUORATE_TRY(unit_.user()));
+            case ServerAdoptionStep::stop_unit:
+                return pod_->stop_unit();
+            case ServerAdoptionStep::remove_unit:
+                return remove_pod_unit();
+            case ServerAdoptionStep::declare:
+                return pod_->declare(facts_.goal);
             case ServerAdoptionStep::configure:
+                if (pod_) return move_manifest_for(facts_.goal);
                 return facts_.goal == Manager::quorate
                            ? put_agent_into(unit_, layout_, *etcd_, request_.plan->user)
                            : unit_.start_etcd_itself();
@@ -269,8 +292,11 @@ class MemberAdoption {
             case ServerAdoptionStep::stop:
                 return restart(step);
             case ServerAdoptionStep::end_former_etcd:
-                // It ends etcd at once, and systemd does not count that as a failure of the unit.
-                ::kill(former_pid_, SIGHUP);
+                // SIGHUP ends etcd at once, and systemd does not count that as a failure.
+                if (pod_)
+                    pod_->kill_etcd();
+                else
+                    ::kill(former_pid_, SIGHUP);
                 break;
             case ServerAdoptionStep::go_back:
                 cause_ = trouble_.value_or(Failure{{}, "the time is over", "--timeout"});
@@ -335,9 +361,9 @@ class MemberAdoption {
         std::vector<RunningMember> members;
         for (const checkup::Member& member : request_.plan->cluster.members)
             members.push_back(running_member(member.status));
-        return servers::found_by_adoption(layout_, options_, members_,
-                                          adopted_record({random_uuid()}, members),
-                                          handover_to(VolumeClaim::adopting));
+        return servers::found_by_adoption(
+            layout_, options_, members_, adopted_record({random_uuid()}, members),
+            handover_to(VolumeClaim::adopting), request_.plan->of_kubeadm);
     }
 
     consensus::SetClaim handover_to(VolumeClaim claim) const {
@@ -371,6 +397,7 @@ class MemberAdoption {
         // An etcd that has outlived its server would keep the data from the next one.
         if (facts_.running == Manager::none && has_server(layout_))
             QUORATE_TRY(servers::end_leftovers(layout_));
+        if (pod_ && facts_.goal == Manager::owner) return {};  // the kubelet starts the pod
         return step == ServerAdoptionStep::stop ? unit_.stop() : unit_.restart();
     }
 
@@ -380,23 +407,26 @@ class MemberAdoption {
         const bool was_removed = servers::is_marked_as_removed(layout_);
         if (auto released = release(); !released)
             return failure_of(FailureCause::other,
-                              text_of(released.error()) + "; " + unit_.name() +
+                              text_of(released.error()) + "; " + name +
                                   " runs without Quorate. Repeat quorate adopt undo");
         const std::string outcome =
-            unit_.name() + " starts " + name + " without Quorate again" +
-            (was_removed ? "; that member was removed, so it is stopped. Disable the unit, or move "
-                           "its data away and run quorate adopt add"
-             : !facts_.has_data
-                 ? "; its data is lost, or is not what this member last ran with, so it "
-                   "is stopped. If you have restored all members yourself, start it. If "
-                   "the others serve, remove the member with etcdctl, and add it again"
-             : has_migration_mark(now_.own.accused)
-                 ? "; a migration has closed it, so it still refuses writes. If it is no longer "
-                   "needed: systemctl disable --now " +
-                       unit_.name()
-             : facts_.own_serves
-                 ? ""
-                 : ", and it does not serve; see journalctl --unit " + unit_.name());
+            pod_ ? pod_->outcome_of_undo(name, facts_)
+                 : unit_.name() + " starts " + name + " without Quorate again" +
+                       (was_removed ? "; that member was removed, so it is stopped. Disable the "
+                                      "unit, or move "
+                                      "its data away and run quorate adopt add"
+                        : !facts_.has_data
+                            ? "; its data is lost, or is not what this member last ran with, so it "
+                              "is stopped. If you have restored all members yourself, start it. If "
+                              "the others serve, remove the member with etcdctl, and add it again"
+                        : has_migration_mark(now_.own.accused)
+                            ? "; a migration has closed it, so it still refuses writes. If it is "
+                              "no longer "
+                              "needed: systemctl disable --now " +
+                                  unit_.name()
+                        : facts_.own_serves
+                            ? ""
+                            : ", and it does not serve; see journalctl --unit " + unit_.name());
         if (cause_) return failure_of(FailureCause::other, text_of(*cause_) + "; " + outcome);
         std::cout << outcome << "\nQuorate's files are in "
                   << (layout_.root() / "set-aside").string() << std::endl;
@@ -414,6 +444,7 @@ class MemberAdoption {
             warn(
                 "the other agents still take this member for adopted, and may replace it when it "
                 "is down; adopt it again, or run quorate adopt undo on their machines too");
+        if (pod_) QUORATE_TRY(remove_pod_unit());
         if (present(layout_.root())) QUORATE_TRY(servers::set_stopped_server_aside(layout_));
         QUORATE_TRY(servers::unmark(layout_));
         QUORATE_TRY(forget_password());
@@ -446,7 +477,7 @@ class MemberAdoption {
         return failure_of(
             is_untouched ? FailureCause::refusal : FailureCause::other,
             because + ": " + why + "; " +
-                (is_untouched ? unit_.name() + " is as before"
+                (is_untouched ? (pod_ ? "etcd" : unit_.name()) + " is as before"
                               : std::string("repeat quorate adopt ") +
                                     (facts_.goal == Manager::quorate ? "apply" : "undo")) +
                 (facts_.goal == Manager::owner
@@ -483,6 +514,7 @@ class MemberAdoption {
     servers::ServerOptions options_;
     servers::HeldPorts held_;
 
+    std::optional<PodHandover> pod_;
     ServerAdoptionFacts facts_;
     Members now_;
     std::optional<ClusterRecord> record_;

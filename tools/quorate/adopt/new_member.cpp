@@ -1,5 +1,8 @@
 #include "tools/quorate/adopt/new_member.hpp"
 
+#include <unistd.h>
+
+#include <array>
 #include <iostream>
 
 #include "adapters/base/password_file.hpp"
@@ -9,12 +12,16 @@
 #include "adapters/etcd/errors.hpp"
 #include "adapters/etcd/url.hpp"
 #include "adapters/etcd/user_admin.hpp"
+#include "adapters/kubeadm/node.hpp"
+#include "adapters/kubeadm/paths.hpp"
 #include "adapters/places/server/adopting.hpp"
 #include "adapters/places/server/directory.hpp"
+#include "adapters/process/etcd_binary.hpp"
 #include "tools/quorate/adopt/member_adoption.hpp"
 #include "tools/quorate/etcd_access.hpp"
 #include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/server/install.hpp"
+#include "tools/quorate/systemd/pod_unit.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -152,6 +159,18 @@ Result<void> check_machine(const EtcdUnit& unit, const agent::OwnersAccess& acce
     return check_user_can_read(access);
 }
 
+Result<void> describe_server(const ReplicaAddress& member, const std::string& etcd,
+                             ServerArguments& server) {
+    QUORATE_TRY(check_peer_host(member));
+    server.new_member = member;
+    std::vector<std::string> doors = std::move(server.options.doors);
+    server.options = QUORATE_TRY(servers::adopters_options({member}, Ordinal{0}, 0));
+    server.options.doors = std::move(doors);
+    server.options.etcd = etcd;
+    server.options.config_dir = service_config_dir;
+    return {};
+}
+
 Result<agent::OwnersEtcd> describe_new_member(const EtcdUnit& unit,
                                               const agent::OwnersAccess& access,
                                               ServerArguments& server, Span timeout) {
@@ -159,14 +178,9 @@ Result<agent::OwnersEtcd> describe_new_member(const EtcdUnit& unit,
     const agent::OwnersEtcd etcd = QUORATE_TRY(ask_unit(unit, access, layout, timeout));
     QUORATE_TRY(etcd.check_options());
     QUORATE_TRY(check_has_no_data(etcd));
-    server.new_member = QUORATE_TRY(etcd.address());
-    QUORATE_TRY(check_peer_host(*server.new_member));
+    const ReplicaAddress member = QUORATE_TRY(etcd.address());
+    QUORATE_TRY(describe_server(member, etcd.start().command.front(), server));
     server.check_members = std::bind_front(check_members_accept, etcd.keys());
-    std::vector<std::string> doors = std::move(server.options.doors);
-    server.options = QUORATE_TRY(servers::adopters_options({*server.new_member}, Ordinal{0}, 0));
-    server.options.doors = std::move(doors);
-    server.options.etcd = etcd.start().command.front();
-    server.options.config_dir = service_config_dir;
     // The timings of the unit stay, as after an adoption.
     if (server.founds && !has_server(layout)) server.settings = {"election_timeout_max=1s"};
     return etcd;
@@ -214,7 +228,84 @@ Result<void> start_new_member(const EtcdUnit& unit, const agent::OwnersAccess& a
     return unit.restart();
 }
 
+// As kubeadm names a member: by the host name in lower case.
+Result<ReplicaAddress> member_of_new_node(const std::string& door) {
+    std::array<char, 256> name{};
+    ::gethostname(name.data(), name.size() - 1);
+    for (char& letter : name)
+        letter = static_cast<char>(std::tolower(static_cast<unsigned char>(letter)));
+    const std::string host =
+        QUORATE_TRY(servers::parse_door(door, servers::default_port_base)).host;
+    const std::string address = servers::address_towards(QUORATE_TRY(servers::resolve(host)));
+    if (address.empty()) return refused("this machine has no route to it", "--server " + door);
+    const servers::Ports ports(servers::default_port_base);
+    return ReplicaAddress{name.data(), servers::url_of(address, ports.peer),
+                          servers::url_of(address, ports.client)};
+}
+
+Result<void> check_new_node(const machine::Layout& layout, const agent::OwnersAccess& access,
+                            const ServerArguments& server) {
+    if (present(kubeadm::etcd_manifest))
+        return refused("runs etcd here; adopt that with quorate adopt plan, or run kubeadm reset",
+                       kubeadm::etcd_manifest);
+    if (servers::is_marked_as_removed(layout))
+        return refused("its member was removed; run quorate adopt undo, and repeat this",
+                       "this machine");
+    if (kubeadm::examine_node().was_reset)
+        return refused(
+            "was reset, and its member has not left yet; see quorate status on another node",
+            "this machine");
+    QUORATE_TRY(check_server_directory(layout));
+    QUORATE_TRY(check_user_can_read(access));
+    return has_server(layout) ? check_is_repeated(layout, access, server) : Result<void>();
+}
+
+// Data from before a reset may be there. The agent sets it aside, as after a lost directory.
+Result<void> write_new_node(const EtcdUnit& unit, const agent::OwnersAccess& access,
+                            const ServerArguments& server) {
+    const machine::Layout layout = directory_for_root(server.dir);
+    const auto shared = QUORATE_TRY(kubeadm::read_settings(layout));
+    if (!shared || !shared->member)
+        return refused(
+            "was not adopted from kubeadm; write a unit for etcd, and name it with --unit in place "
+            "of --etcd",
+            "the cluster");
+    const auto own = QUORATE_TRY(template_for(*server.new_member, *shared->member));
+    QUORATE_TRY(issue_certificates(own, server.options.name, server.options.advertise));
+    agent::OwnersStart start{
+        unit.name(), own.arguments,
+        QUORATE_TRY(kubeadm::parse_static_pod(own.manifest, kubeadm::settings_file(layout)))
+            .environment,
+        "/", access};
+    start.command.insert(start.command.begin(), server.options.etcd);
+    const agent::OwnersEtcd etcd = QUORATE_TRY(agent::OwnersEtcd::of(start));
+    QUORATE_TRY(etcd.check_options());
+    QUORATE_TRY(make_directory(etcd.data_directory()));
+    QUORATE_TRY(write_pod_unit(start));
+    QUORATE_TRY(replace_file(kubeadm::kept_manifest, own.manifest));
+    return put_agent_into(unit, layout, etcd, QUORATE_TRY(unit.user()));
+}
+
 }  // namespace
+
+Result<void> add_kubeadm_node(const EtcdUnit& unit, const agent::OwnersAccess& access,
+                              ServerArguments server, Span timeout) {
+    const machine::Layout layout = directory_for_root(server.dir);
+    QUORATE_TRY(with_cause(FailureCause::refusal, check_new_node(layout, access, server)));
+    if (!unit.has_drop_in()) {
+        const auto etcd = QUORATE_TRY(as_input(process::find_etcd(server.options.etcd)));
+        const auto member = QUORATE_TRY(as_input(member_of_new_node(server.options.doors.front())));
+        QUORATE_TRY(as_input(describe_server(member, etcd.path, server)));
+        QUORATE_TRY(start_server(server));
+        QUORATE_TRY(with_cause(FailureCause::refusal, write_new_node(unit, access, server)));
+    }
+    QUORATE_TRY(unit.enable());
+    if (QUORATE_TRY(unit.state()).running == Manager::none) QUORATE_TRY(unit.restart());
+    QUORATE_TRY(await_vote(layout, timeout, unit.name()));
+    std::cout << "If this machine is no node yet, run kubeadm join --control-plane on it now."
+              << std::endl;
+    return {};
+}
 
 Result<void> add_member(const EtcdUnit& unit, const agent::OwnersAccess& access,
                         ServerArguments server, Span timeout) {

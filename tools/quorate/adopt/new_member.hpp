@@ -13,6 +13,11 @@ namespace quorate::cli {
 Result<void> add_member(const EtcdUnit& unit, const agent::OwnersAccess& access,
                         ServerArguments server, Span timeout);
 
+// The same for a machine that is to run `kubeadm join --control-plane`. It gets its unit and its
+// certificates from the cluster. `server.options.etcd` names the release.
+Result<void> add_kubeadm_node(const EtcdUnit& unit, const agent::OwnersAccess& access,
+                              ServerArguments server, Span timeout);
+
 // Only systemd knows what a unit's variables and specifiers come to. So add_member() starts the
 // unit once with `quorate adopt run --describe`, which calls this and ends.
 inline constexpr const char* describe_option = "--describe";

@@ -13,11 +13,15 @@
 #include "adapters/disk/in_memory.hpp"
 #include "adapters/disk/member_log.hpp"
 #include "adapters/etcd/url.hpp"
+#include "adapters/kubeadm/paths.hpp"
 #include "adapters/places/server/adopting.hpp"
 #include "adapters/places/server/directory.hpp"
 #include "adapters/places/server/server.hpp"
 #include "adapters/process/etcd_binary.hpp"
+#include "core/base/mix.hpp"
+#include "core/rules/adoption.hpp"
 #include "core/rules/etcd_versions.hpp"
+#include "tools/quorate/adopt/kubeadm_config.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/target.hpp"
@@ -112,6 +116,30 @@ std::optional<checkup::Finding> risk_of_peer_url(const agent::OwnersEtcd& etcd,
             "and " + step};
 }
 
+// `plan` cannot see whether the last two apply.
+std::vector<checkup::Finding> risks_of_kubeadm() {
+    std::vector<checkup::Finding> risks;
+    if (const auto key = kubeadm::etcd_pki / "ca.key"; !present(key))
+        risks.push_back({"kubeadm", "without " + key.string() + ", Quorate renews no certificate",
+                         "renew them yourself"});
+    risks.push_back({"kubeadm", "KubeOne, Ansible or the like may write kubeadm-config again",
+                     "let their files say that etcd is external"});
+    risks.push_back({"kubeadm", "monitoring that finds etcd by its pod loses it",
+                     "give it the addresses of the nodes"});
+    return risks;
+}
+
+std::string changes_of(const AdoptionPlan& plan) {
+    const std::string& unit = plan.etcd.start().unit;
+    if (!plan.of_kubeadm)
+        return unit + " starts Quorate, and Quorate starts etcd; etcd's log moves to `quorate log`";
+    return unit +
+           " replaces the pod, and kubeadm-config says that etcd is external"
+           "\n         Quorate renews etcd's four certificates, and `quorate upgrade` upgrades etcd"
+           "\n         etcd's log moves to `quorate log`, and its program to " +
+           kubeadm::etcd_program.parent_path().string();
+}
+
 std::string writes_during(std::size_t members) {
     if (members > 2) return "go on; this member is away for a few seconds";
     return "pause for a few seconds, since a quorum needs this member";
@@ -204,6 +232,13 @@ Result<AdoptionPlan> plan_adoption(const EtcdUnit& unit, const agent::OwnersAcce
     for (const checkup::Member& member : members)
         plan.members.push_back({member.listed.name, member.listed.peer_urls[0], member.client_url});
     plan.token = checkup::adoption_token(plan.cluster);
+    if (unit.replaces_pod()) {
+        const kubeadm::ClusterConfiguration configuration = QUORATE_TRY(plan_external_etcd());
+        plan.of_kubeadm.emplace();
+        if (!configuration.is_external) plan.of_kubeadm->local_etcd = configuration.etcd;
+        // Without etcd's part, which the first member changes for all.
+        plan.token = as_token(mix_text(0, plan.token + configuration.with_etcd("")));
+    }
     const auto options = QUORATE_TRY(servers::adopters_options(plan.members, plan.self, port_base));
     QUORATE_TRY(servers::hold_ports_of_agents(options));
     plan.has_agents = QUORATE_TRY(servers::another_door_is_open(options));
@@ -216,6 +251,8 @@ void print_adoption_plan(const AdoptionPlan& plan, const machine::Layout& layout
     const checkup::Member& own = plan.cluster.members[plan.self.value];
     if (const auto risk = risk_of_peer_url(plan.etcd, own.listed))
         checkup.findings.push_back(*risk);
+    if (plan.of_kubeadm)
+        std::ranges::move(risks_of_kubeadm(), std::back_inserter(checkup.findings));
     const std::string& unit = plan.etcd.start().unit;
     if (printed({format}, {{"unit", unit},
                            {"member", own.listed.name},
@@ -229,20 +266,20 @@ void print_adoption_plan(const AdoptionPlan& plan, const machine::Layout& layout
                            {"plan_id", plan.token}}))
         return;
     const std::filesystem::path& file = plan.etcd.config_file();
-    std::cout << "etcd " << to_text(own.status.version) << " of " << unit << ": member "
-              << own.listed.name << " of " << plan.members.size() << ", "
-              << render_size(own.status.db_size.value)
+    std::cout << "etcd " << to_text(own.status.version) << " of "
+              << (plan.of_kubeadm ? "kubeadm's static pod" : unit) << ": member " << own.listed.name
+              << " of " << plan.members.size() << ", " << render_size(own.status.db_size.value)
               << (plan.members.size() > 1 ? ", all members equal by hash" : "")
               << "\nstays    names, addresses, certificates, users, " << plan.etcd.options().size()
               << " options" << (file.empty() ? "" : " in " + file.string()) << ", "
-              << plan.etcd.data_directory().string() << "\nchanges  " << unit
-              << " starts Quorate, and Quorate starts etcd; etcd's log moves to `quorate log`"
+              << plan.etcd.data_directory().string() << "\nchanges  " << changes_of(plan)
               << "\n         Quorate keeps its files in " << layout.root().string() << " and "
               << system_config_dir << "\n";
     const char* label = "risks    ";
     for (const auto& [check, evidence, next_step] : checkup.findings)
         std::cout << std::exchange(label, "         ") << evidence << "; " << next_step << "\n";
     std::cout << "writes   " << writes_during(plan.members.size())
+              << (plan.of_kubeadm ? "; this node's API server waits for it" : "")
               << "\nlater    quorate backup enable STORE"
               << (plan.etcd.option("auto-compaction-retention", "0") == "0"
                       ? "; unless a client compacts, quorate set compaction=on"

@@ -1,6 +1,7 @@
 // What an adoption of the etcd on this machine would do, or why it is refused. It only reads.
 #pragma once
 
+#include "adapters/kubeadm/shared_settings.hpp"
 #include "core/rules/checkup/adoptable.hpp"
 #include "tools/quorate/systemd/etcd_unit.hpp"
 
@@ -14,6 +15,7 @@ struct AdoptionPlan {
     Ordinal self;
     std::string token;
     bool has_agents = false;  // a server of Quorate answers on the machine of another member
+    std::optional<kubeadm::SharedSettings> of_kubeadm = {};  // only for a static pod
 };
 
 // The checks that a new member needs as well. Each refusal has its next step.

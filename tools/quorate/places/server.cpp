@@ -6,6 +6,8 @@
 #include "adapters/base/wording.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/config/owners_etcd.hpp"
+#include "adapters/kubeadm/node.hpp"
+#include "adapters/kubeadm/paths.hpp"
 #include "adapters/machine/record.hpp"
 #include "adapters/pki/pki.hpp"
 #include "adapters/places/machine/generations.hpp"
@@ -230,9 +232,13 @@ void add_problems_of_owners_files(const machine::Layout& layout, Ordinal self,
                  unit->drop_in().string(),
              "starts etcd as the copy says; quorate adopt undo goes back to the unit's",
              {"make the two equal, run systemctl daemon-reload, and restart the unit"}});
+    std::set<std::filesystem::path> files = adopted->certificate_files();
+    const bool is_node = kubeadm::replaces_static_pod(adopted->start());
+    if (is_node) files.insert(kubeadm::api_server_certificate);
     std::vector<checkup::Certificate> certificates;
-    for (const std::filesystem::path& file : adopted->certificate_files())
-        if (const auto validity = pki::validity_of(file))
+    for (const std::filesystem::path& file : files)
+        if (const auto validity = pki::validity_of(file);
+            validity && !(is_node && kubeadm::will_be_renewed(file)))
             certificates.push_back(
                 {file, validity->end - clock::wall(), validity->begin - clock::wall()});
     for (const checkup::Finding& one : checkup::judge(certificates))
@@ -241,8 +247,10 @@ void add_problems_of_owners_files(const machine::Layout& layout, Ordinal self,
                                 self,
                                 {},
                                 one.evidence,
-                                "never writes the certificates of an adopted etcd",
-                                {one.next_step + " as before"}});
+                                is_node ? "renews it only with the key of a CA that lasts, in " +
+                                              kubeadm::etcd_pki.string()
+                                        : "never writes the certificates of an adopted etcd",
+                                {one.next_step + (is_node ? "" : " as before")}});
 }
 
 }  // namespace

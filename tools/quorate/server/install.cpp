@@ -50,6 +50,8 @@ RestartPreventExitStatus=2
 # A reload ends a server that is still joining.
 RestartForceExitStatus=SIGHUP
 RestartSec=5s
+# As a kubelet: on a machine that also runs pods, the kernel kills those first.
+OOMScoreAdjust=-999
 
 # etcd finds the other servers in a hosts file of its own.
 RuntimeDirectory=quorate

@@ -11,11 +11,13 @@
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/base/wording.hpp"
 #include "adapters/clock/clock.hpp"
+#include "adapters/kubeadm/node.hpp"
 #include "adapters/places/machine/beginning.hpp"
 #include "adapters/places/machine/generations.hpp"
 #include "adapters/places/server/adopting.hpp"
 #include "adapters/places/server/directory.hpp"
 #include "adapters/places/server/server.hpp"
+#include "adapters/places/server/shared_files.hpp"
 #include "adapters/process/etcd_binary.hpp"
 #include "adapters/revisions/import/kine.hpp"
 #include "adapters/seed/former_identity.hpp"
@@ -248,6 +250,21 @@ std::string etcd_option_of(const machine::Layout& layout, const servers::LocalSe
     return "";
 }
 
+// A new node gets all for its member with the shared state. Returns the release that it must run.
+Result<Version> share_member_template(const machine::Layout& layout,
+                                      const agent::OwnersEtcd& etcd) {
+    const auto own = QUORATE_TRY(with_cause(FailureCause::refusal, kubeadm::own_template(etcd)));
+    const auto share = [&](machine::SharedConfig& config, const auto&) {
+        if (!config.kubeadm) config.kubeadm.emplace();
+        config.kubeadm->member = own;
+        return Result<void>();
+    };
+    QUORATE_TRY(
+        from_cluster(servers::change_shared_config(servers::through_server(layout), share)));
+    const machine::Setup setup = QUORATE_TRY(kept_setup(layout));
+    return QUORATE_TRY(process::find_etcd(setup.etcd)).version;
+}
+
 }  // namespace
 
 void add_start_options(const Verb& verb, ServerArguments& arguments) {
@@ -351,10 +368,16 @@ Result<void> print_invitation(const machine::Layout& layout, Span valid_for) {
         const auto etcd = QUORATE_TRY(agent::read_owners_etcd(layout));
         std::vector<std::string> words;
         if (etcd) words = access_words(etcd->start().access);
-        std::cout << "To add a new member, give its machine a unit for etcd, and run before "
-                  << utc_text(token.ends) << ":\n  sudo quorate adopt add --unit "
-                  << (etcd ? etcd->start().unit : "UNIT") << " --server " << door << " --token "
-                  << token.text;
+        const bool is_node = etcd && kubeadm::replaces_static_pod(etcd->start());
+        const std::string which =
+            is_node ? "--etcd " + minor_text(QUORATE_TRY(share_member_template(layout, *etcd)))
+                    : "--unit " + (etcd ? etcd->start().unit : "UNIT");
+        std::cout
+            << (is_node ? "To add a control-plane node, run this on it ahead of kubeadm join, and "
+                          "before "
+                        : "To add a new member, give its machine a unit for etcd, and run before ")
+            << utc_text(token.ends) << ":\n  sudo quorate adopt add " << which << " --server "
+            << door << " --token " << token.text;
         // The copy of the password is on this machine only.
         if (etcd && etcd->keys().login) words.back() = "FILE";
         for (const std::string& word : words)

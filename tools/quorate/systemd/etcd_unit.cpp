@@ -17,14 +17,15 @@
 #include "adapters/base/files.hpp"
 #include "adapters/base/spawn.hpp"
 #include "adapters/config/systemd_syntax.hpp"
+#include "adapters/kubeadm/paths.hpp"
 #include "tools/quorate/home.hpp"
+#include "tools/quorate/systemd/pod_unit.hpp"
 
 namespace quorate::cli {
 namespace {
 
 namespace fs = std::filesystem;
 
-constexpr const char* kubeadm_manifest = "/etc/kubernetes/manifests/etcd.yaml";
 constexpr const char* k3s_data = "/var/lib/rancher/k3s/server/db/etcd";
 
 constexpr const char* drop_in_settings = R"(
@@ -87,13 +88,6 @@ tl::unexpected<Failure> managed_by(const std::string& manager, const std::string
 }
 
 Result<std::string> unit_of_the_only_etcd() {
-    if (present(kubeadm_manifest))
-        return refused(
-            "is a static pod of kubeadm, which rewrites it at each upgrade, so it is not "
-            "adopted; " +
-                from_outside(
-                    "--endpoint https://127.0.0.1:2379 --cert-dir /etc/kubernetes/pki/etcd"),
-            kubeadm_manifest);
     if (present(k3s_data))
         return managed_by(
             "k3s", k3s_data,
@@ -162,6 +156,9 @@ Result<EtcdUnit> EtcdUnit::find(const std::string& named) {
     if (!adopted.empty() && !name.empty() && name != adopted.front())
         return refused("is adopted, and a machine has only one server; undo that first",
                        adopted.front());
+    if (present(kubeadm::kept_directory) ||
+        (adopted.empty() && name.empty() && present(kubeadm::etcd_manifest)))
+        return for_static_pod();
     if (name.empty())
         name = adopted.empty() ? QUORATE_TRY(unit_of_the_only_etcd()) : adopted.front();
     // sd_booted(3)
@@ -170,6 +167,22 @@ Result<EtcdUnit> EtcdUnit::find(const std::string& named) {
     if (QUORATE_TRY(unit.properties("LoadState"))["LoadState"] != "loaded")
         return refused("systemd has no such unit; see systemctl list-units", name);
     return unit;
+}
+
+Result<EtcdUnit> EtcdUnit::for_static_pod() {
+    if (!present("/run/systemd/system"))
+        return refused(
+            "has no systemd to run etcd in place of its static pod; it can still be "
+            "checked: sudo quorate check",
+            "this machine");
+    EtcdUnit unit(pod_unit_name);
+    unit.replaces_pod_ = true;
+    if (present(kubeadm::kept_directory)) return unit;
+    auto values = QUORATE_TRY(unit.properties("LoadState,FragmentPath"));
+    if (values["LoadState"] == "not-found") return unit;
+    return refused("exists, and Quorate needs that name in place of the static pod; remove " +
+                       values["FragmentPath"] + " or its package, and run systemctl daemon-reload",
+                   unit.name());
 }
 
 fs::path EtcdUnit::drop_in() const {
@@ -200,9 +213,17 @@ Result<UnitState> EtcdUnit::state() const {
     const pid_t pid = std::atoi(values["MainPID"].c_str());
     const bool starts_quorate =
         values["ExecStart"].find("/quorate adopt run ") != std::string::npos;
-    return UnitState{starts_quorate ? Manager::quorate : Manager::owner,
-                     manager_called(program_of(pid)), pid,
-                     values["ActiveState"] == "failed" || values["SubState"] == "auto-restart"};
+    UnitState state{starts_quorate ? Manager::quorate : Manager::owner,
+                    manager_called(program_of(pid)), pid,
+                    values["ActiveState"] == "failed" || values["SubState"] == "auto-restart"};
+    if (!replaces_pod_) return state;
+    if (present(kubeadm::etcd_manifest)) {
+        state.configured = Manager::owner;
+        state.has_failed = false;
+    }
+    state.pod_pid = pod_etcd_pid().value_or(0);
+    if (pid == 0 && state.pod_pid != 0) state.running = Manager::owner;
+    return state;
 }
 
 Result<std::string> EtcdUnit::owners_command_line() const {
@@ -262,6 +283,7 @@ Result<SystemUser> EtcdUnit::user() const {
 
 Result<OwnersProcess> EtcdUnit::process() const {
     const AsRoot root;
+    if (replaces_pod_) return OwnersProcess{QUORATE_TRY(start_of_pod()), {0, 0}};
     const pid_t pid = QUORATE_TRY(state()).pid;
     if (pid == 0)
         return refused(
@@ -325,7 +347,8 @@ Result<void> EtcdUnit::start_etcd_itself() const {
 }
 
 Result<void> EtcdUnit::load_what_is_written() const {
-    if ((QUORATE_TRY(state()).configured == Manager::quorate) == has_drop_in()) return {};
+    if (!replaces_pod_ && (QUORATE_TRY(state()).configured == Manager::quorate) == has_drop_in())
+        return {};
     return run_tool({"systemctl", "daemon-reload"});
 }
 

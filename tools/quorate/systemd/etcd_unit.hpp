@@ -1,6 +1,7 @@
 // The unit of systemd that runs an etcd on this machine. An adoption adds one drop-in file to it,
 // which puts `quorate adopt run` before the owner's command line. Its user, its variables and its
-// sandbox stay, so the owner's tools can go on restarting it.
+// sandbox stay, so the owner's tools can go on restarting it. For kubeadm's static pod, the
+// adoption writes that unit too (pod_unit.hpp).
 #pragma once
 
 #include <optional>
@@ -17,6 +18,7 @@ struct UnitState {
     Manager running = Manager::none;
     pid_t pid = 0;
     bool has_failed = false;
+    pid_t pod_pid = 0;  // of the etcd in the static pod that the unit replaces
 };
 
 // The etcd that a unit runs without Quorate.
@@ -30,7 +32,10 @@ class EtcdUnit {
     // `named`: empty for the unit that is adopted, or else the unit of this machine's only etcd.
     // Refused: there is none, or another program manages that etcd; the message says what to do.
     static Result<EtcdUnit> find(const std::string& named);
+    // The one in place of a static pod, which need not exist yet. Refused: its name is taken.
+    static Result<EtcdUnit> for_static_pod();
 
+    bool replaces_pod() const { return replaces_pod_; }
     const std::string& name() const { return name_; }
     std::filesystem::path drop_in() const;
     bool has_drop_in() const;
@@ -66,6 +71,7 @@ class EtcdUnit {
     Result<std::string> owners_command_line() const;
 
     std::string name_;
+    bool replaces_pod_ = false;
 };
 
 // The value of the last ExecStart= in these files of a unit, on one line; empty: there is none.

@@ -10,6 +10,7 @@
 #include "adapters/base/environment.hpp"
 #include "adapters/base/password_file.hpp"
 #include "adapters/base/wording.hpp"
+#include "adapters/kubeadm/node.hpp"
 #include "adapters/machine/file_lock.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/adopt/member_adoption.hpp"
@@ -18,18 +19,22 @@
 #include "tools/quorate/print/output.hpp"
 #include "tools/quorate/server/install.hpp"
 #include "tools/quorate/server/start.hpp"
+#include "tools/quorate/systemd/pod_unit.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {
 namespace {
 
 constexpr const char* adoption_lock = "/run/quorate-adopt.lock";
+// kubeadm gives etcd's metrics the port 2381.
+constexpr std::uint16_t port_base_beside_kubeadm = 12379;
 
 struct AdoptArguments {
     std::string unit;
     std::string dir = service_dir();
     agent::OwnersAccess access;
-    std::uint32_t port_base = servers::default_port_base;
+    std::uint32_t port_base = 0;  // 0: not given
+    std::string etcd;
     std::string output = "text";
     std::string token;
     std::string join_token;
@@ -56,21 +61,25 @@ Result<EtcdUnit> unit_of(const AdoptArguments& arguments, const std::string& ver
     ::signal(SIGPIPE, SIG_IGN);  // OpenSSL may write to a connection that is closed
     // gRPC's own resolver waits for DNS even for a name in /etc/hosts, which etcd finds at once.
     ::setenv("GRPC_DNS_RESOLVER", "native", 0);
-    return with_cause(FailureCause::refusal, EtcdUnit::find(arguments.unit));
+    return with_cause(FailureCause::refusal, arguments.etcd.empty() ? EtcdUnit::find(arguments.unit)
+                                                                    : EtcdUnit::for_static_pod());
+}
+
+std::uint16_t port_base_of(const AdoptArguments& arguments, const EtcdUnit& unit) {
+    if (arguments.port_base != 0) return static_cast<std::uint16_t>(arguments.port_base);
+    return unit.replaces_pod() ? port_base_beside_kubeadm : servers::default_port_base;
 }
 
 Result<AdoptionPlan> plan_of(const AdoptArguments& arguments, const EtcdUnit& unit) {
     return plan_adoption(unit, with_absolute_paths(arguments.access),
-                         directory_for_root(arguments.dir),
-                         static_cast<std::uint16_t>(arguments.port_base));
+                         directory_for_root(arguments.dir), port_base_of(arguments, unit));
 }
 
 std::string apply_command(const AdoptArguments& arguments, const std::string& token) {
     std::string line = "sudo quorate adopt apply --approve " + token;
     if (!arguments.unit.empty()) line += " --unit " + as_word(arguments.unit);
     if (arguments.dir != default_service_dir) line += in_dir(directory_for_root(arguments.dir));
-    if (arguments.port_base != servers::default_port_base)
-        line += " --port-base " + std::to_string(arguments.port_base);
+    if (arguments.port_base != 0) line += " --port-base " + std::to_string(arguments.port_base);
     for (const std::string& word : access_words(with_absolute_paths(arguments.access)))
         line += " " + as_word(word);
     return line;
@@ -99,7 +108,7 @@ Result<void> print_next_command(const AdoptArguments& arguments, const AdoptionP
 
 Result<AdoptionRequest> request_to_apply(const AdoptArguments& arguments, const EtcdUnit& unit) {
     AdoptionRequest request{.access = with_absolute_paths(arguments.access),
-                            .port_base = static_cast<std::uint16_t>(arguments.port_base)};
+                            .port_base = port_base_of(arguments, unit)};
     if (!arguments.join_token.empty())
         request.join_token = QUORATE_TRY(servers::parse_token(arguments.join_token, "--token"));
     if (unit.has_drop_in()) return request;
@@ -107,7 +116,7 @@ Result<AdoptionRequest> request_to_apply(const AdoptArguments& arguments, const 
     if (arguments.token == request.plan->token) return request;
     return refused(arguments.token.empty()
                        ? "is missing; quorate adopt plan prints it"
-                       : "is not that of the cluster as it is now: its members "
+                       : "is not that of the cluster as it is now: its members or kubeadm-config "
                          "have changed, or it is another one; run quorate adopt "
                          "plan again",
                    "--approve");
@@ -144,7 +153,8 @@ Result<void> hand_over_verb(const AdoptArguments& arguments, Manager goal) {
 }
 
 Result<void> add_member_verb(const AdoptArguments& arguments) {
-    if (arguments.unit.empty()) return bad_input("adopt add: needs --unit, such as etcd");
+    if (arguments.unit.empty() && arguments.etcd.empty())
+        return bad_input("adopt add: needs --unit, such as etcd");
     if (!arguments.founds && arguments.doors.empty())
         return bad_input(
             "adopt add: needs --cluster-init or --server; quorate token create "
@@ -157,9 +167,10 @@ Result<void> add_member_verb(const AdoptArguments& arguments) {
     server.options.doors = arguments.doors;
     server.token = arguments.join_token;
     server.timeout = arguments.timeout;
-    if (arguments.port_base != servers::default_port_base) server.port_base = arguments.port_base;
-    return add_member(unit, with_absolute_paths(arguments.access), std::move(server),
-                      arguments.timeout);
+    server.port_base = arguments.port_base;
+    server.options.etcd = arguments.etcd;
+    return (arguments.etcd.empty() ? add_member : add_kubeadm_node)(
+        unit, with_absolute_paths(arguments.access), std::move(server), arguments.timeout);
 }
 
 Result<void> run_verb(const AdoptArguments& arguments) {
@@ -183,7 +194,16 @@ Result<void> run_verb(const AdoptArguments& arguments) {
     std::ranges::move(access_words(arguments.access), std::back_inserter(server.own_words));
     server.own_words.emplace_back("--");
     std::ranges::copy(arguments.command, std::back_inserter(server.own_words));
-    return serve(server);
+    const Result<void> served = serve(server);
+    // After `kubeadm reset` the machine must be free for any cluster.
+    const machine::Layout layout(arguments.dir);
+    if (!kubeadm::replaces_static_pod(server.adopted->start()) ||
+        !servers::is_marked_as_removed(layout) ||
+        next_node_step(kubeadm::examine_node()) != NodeStep::leave)
+        return served;
+    QUORATE_TRY(remove_pod_unit());
+    QUORATE_TRY(servers::unmark(layout));
+    return forget_service();
 }
 
 void add_access_options(const Verb& verb, agent::OwnersAccess& access) {
@@ -203,11 +223,12 @@ void add_access_options(const Verb& verb, agent::OwnersAccess& access) {
 
 void add_adopt(const Verb& program) {
     auto arguments = std::make_shared<AdoptArguments>();
-    const Verb adopt =
-        program.add_verb("adopt", "takes over the etcd that systemd runs on this machine");
+    const Verb adopt = program.add_verb(
+        "adopt", "takes over the etcd that systemd or kubeadm runs on this machine");
     const Verb plan = adopt.add_verb("plan", "checks the etcd, and says what an adoption changes");
     const Verb apply = adopt.add_verb("apply", "restarts this member under an agent, on its data");
-    const Verb undo = adopt.add_verb("undo", "gives this member back to its unit");
+    const Verb undo =
+        adopt.add_verb("undo", "gives this member back to its unit or its static pod");
     const Verb add =
         adopt.add_verb("add", "founds or joins a cluster with a unit whose etcd has no data yet");
     const Verb run = adopt.add_verb("run", "runs an adopted member; its unit starts this");
@@ -219,9 +240,9 @@ void add_adopt(const Verb& program) {
         add_access_options(verb, arguments->access);
     for (const Verb& verb : {plan, apply, add})
         verb.add_option("--port-base", arguments->port_base,
-                        "Quorate takes the ports 2 to 4 above it, on all machines")
-            .in_range(1U, 65'531U)
-            .show_default();
+                        "Quorate takes the ports 2 to 4 above it, on all machines; default: 2379, "
+                        "with kubeadm 12379")
+            .in_range(1U, 65'531U);
     for (const Verb& verb : {apply, undo, add})
         verb.add_option("--timeout", arguments->timeout, "how long to wait").show_default();
     add_output(plan, arguments->output);
@@ -235,6 +256,11 @@ void add_adopt(const Verb& program) {
         .excludes({"--cluster-init"});
     add.add_option("--token", arguments->join_token, "from quorate token create there")
         .needs("--server");
+    add.add_option("--etcd", arguments->etcd,
+                   "for a new node of kubeadm, which has no unit: etcd binary, or a bundled "
+                   "release such as 3.5")
+        .needs("--server")
+        .excludes({"--unit"});
     run.add_flag(describe_option, arguments->describes, "only note the options, for adopt add");
     undo.add_flag("--force", arguments->is_forced,
                   "wait for no other member or agent, even if writes then fail for a while");

@@ -1,0 +1,18 @@
+// Certificates of a CA that another tool has made, in that tool's plain files NAME.crt and
+// NAME.key.
+#pragma once
+
+#include "adapters/pki/ca.hpp"
+
+namespace quorate::pki {
+
+// After two thirds of its life, gives the certificate the same life again. All else stays, also its
+// key, so no reader can find a pair that does not match. False: it is not due, is missing or of
+// another CA, or the CA has ended.
+Result<bool> renew_if_due(const std::filesystem::path& certificate, const Ca& ca, Instant now);
+
+// A new certificate for a year, with its key beside it. Without `hosts` it is only a client's.
+Result<void> issue_pair(const std::filesystem::path& certificate, const Ca& ca,
+                        const std::string& common_name, const std::vector<std::string>& hosts);
+
+}  // namespace quorate::pki

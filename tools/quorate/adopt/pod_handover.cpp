@@ -1,0 +1,103 @@
+#include "tools/quorate/adopt/pod_handover.hpp"
+
+#include <csignal>
+
+#include "adapters/clock/clock.hpp"
+#include "adapters/kubeadm/paths.hpp"
+#include "adapters/kubeadm/shared_settings.hpp"
+#include "adapters/process/etcd_binary.hpp"
+#include "adapters/process/recorded_process.hpp"
+#include "adapters/servers/local_files.hpp"
+#include "adapters/servers/network.hpp"
+#include "core/rules/etcd_versions.hpp"
+#include "tools/quorate/adopt/kubeadm_config.hpp"
+#include "tools/quorate/systemd/pod_unit.hpp"
+
+namespace quorate::cli {
+namespace {
+
+// As an agent gives them when it stops its own etcd.
+constexpr Span requests_in_flight_take = seconds(1);
+
+bool client_port_is_closed() {
+    return std::ranges::none_of(std::array{"127.0.0.1", "::1"}, [](const char* address) {
+        return servers::try_port(address, servers::default_port_base) == servers::PortState::open;
+    });
+}
+
+}  // namespace
+
+Result<void> PodHandover::check_image_reads(Version written) const {
+    if (present(kubeadm::etcd_manifest) || !unit_.has_drop_in()) return {};
+    const kubeadm::StaticPod pod = QUORATE_TRY(kubeadm::read_static_pod(kubeadm::kept_manifest));
+    const Version named = pod.image_version();
+    const Version image =
+        named != Version{} ? named : QUORATE_TRY(process::find_etcd(kubeadm::etcd_program)).version;
+    if (!binary_is_older(image, written)) return {};
+    return refused(
+        "has the image " + pod.image + ", and the cluster runs etcd " + minor_text(written) +
+            " now; put a tag of that release there. If kubeadm's own etcd is older, also set that "
+            "tag as etcd.local.imageTag in kubeadm-config afterwards",
+        kubeadm::kept_manifest);
+}
+
+StaticPodFacts PodHandover::observe(const UnitState& unit, bool is_last_agent) {
+    const Instant now = clock::since_boot();
+    if (unit.pod_pid == 0 || unit.configured == Manager::owner) {
+        lingers_at_.reset();
+    } else {
+        const Instant at =
+            now + (client_port_is_closed() ? requests_in_flight_take : Policy{}.stop_grace);
+        lingers_at_ = std::min(lingers_at_.value_or(at), at);
+    }
+    // An etcd outlives a crash of its server, and systemd starts that server again.
+    const auto server = servers::read_local_server(layout_);
+    const bool etcd_runs =
+        server && process::running_process(layout_.etcd_pid(server->self.replica));
+    return {.has_unit = unit_.has_drop_in(),
+            .unit_runs = unit.pid != 0 || unit.has_failed || etcd_runs,
+            .pod_runs = unit.pod_pid != 0,
+            .pod_lingers = lingers_at_ && now >= *lingers_at_,
+            .is_last_agent = is_last_agent,
+            .is_declared = is_declared_};
+}
+
+Result<void> PodHandover::declare(Manager goal) {
+    if (goal == Manager::quorate) {
+        QUORATE_TRY(declare_etcd_external());
+    } else if (const auto shared = QUORATE_TRY(kubeadm::read_settings(layout_));
+               shared && shared->local_etcd) {
+        QUORATE_TRY(declare_etcd_local(*shared->local_etcd));
+        is_local_again_ = true;
+    }
+    is_declared_ = true;
+    return {};
+}
+
+Result<void> PodHandover::stop_unit() const {
+    QUORATE_TRY(unit_.stop());
+    QUORATE_TRY(servers::end_leftovers(layout_));
+    return unit_.forget_failures();
+}
+
+void PodHandover::kill_etcd() const {
+    if (const auto pid = pod_etcd_pid()) ::kill(*pid, SIGKILL);
+}
+
+std::string PodHandover::outcome_of_undo(const std::string& member,
+                                         const ServerAdoptionFacts& facts) const {
+    if (!present(kubeadm::etcd_manifest))
+        return "this node runs no etcd now: " + member +
+               " was removed or has lost its data, and its pod "
+               "could found a second cluster. Its manifest is " +
+               kubeadm::former_manifest.string() + "; see docs/servers/kubeadm.md";
+    return "the kubelet starts " + member + " in its static pod again" +
+           (facts.own_serves ? "" : ", and it does not serve; see journalctl --unit kubelet") +
+           (is_local_again_ ? "; kubeadm-config says that etcd is local"
+            : facts.pod->is_last_agent || facts.is_forced
+                ? "; kubeadm-config is unchanged. While it says that etcd is external, kubeadm "
+                  "neither upgrades etcd nor renews its certificates"
+                : "; no program renews its certificates until all members are back");
+}
+
+}  // namespace quorate::cli

@@ -1,0 +1,34 @@
+// The facts and the steps of core/rules/server_adoption.hpp that only a static pod has, for one run
+// of `quorate adopt apply` or `undo`.
+#pragma once
+
+#include "tools/quorate/systemd/etcd_unit.hpp"
+
+namespace quorate::cli {
+
+class PodHandover {
+  public:
+    PodHandover(const EtcdUnit& unit, const machine::Layout& layout)
+        : unit_(unit), layout_(layout) {}
+
+    // Refused: the pod's etcd is older than the cluster version in the member's data.
+    Result<void> check_image_reads(Version written) const;
+
+    void begin() { is_declared_ = false; }  // for each goal
+    StaticPodFacts observe(const UnitState& unit, bool is_last_agent);
+
+    Result<void> declare(Manager goal);
+    Result<void> stop_unit() const;
+    void kill_etcd() const;  // of the pod
+
+    std::string outcome_of_undo(const std::string& member, const ServerAdoptionFacts& facts) const;
+
+  private:
+    const EtcdUnit& unit_;
+    const machine::Layout& layout_;
+    bool is_declared_ = false;
+    bool is_local_again_ = false;
+    std::optional<Instant> lingers_at_;
+};
+
+}  // namespace quorate::cli
