@@ -81,6 +81,13 @@ bool is_part_of_key(std::string_view name) {
            name == "AWS_SESSION_TOKEN";
 }
 
+bool is_store_variable(std::string_view name) {
+    if (name.find('=') != name.npos) return false;  // the name would end there
+    return name.starts_with("AWS_") || name.starts_with("RCLONE_") || name == "DOCKER_CONFIG" ||
+           name == "SSL_CERT_FILE" || name == "QUORATE_STORE_SECRETS_DIR" ||
+           name.ends_with("_PROXY") || name.ends_with("_proxy");
+}
+
 Result<Variables> store_variables(const BackupSettings& settings,
                                   const std::filesystem::path& directory) {
     const auto credentials = QUORATE_TRY(read_credentials(directory));
@@ -93,6 +100,9 @@ Result<Variables> store_variables(const BackupSettings& settings,
         else
             all.try_emplace(name, value);
     }
+    // Any server can write the settings, and a variable such as LD_PRELOAD runs a program.
+    std::erase_if(
+        all, [](const auto& one) { return !is_store_variable(one.first) && one.first != "HOME"; });
     return all;
 }
 

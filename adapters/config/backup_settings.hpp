@@ -50,6 +50,8 @@ Result<void> write_credentials(const std::filesystem::path& directory, const Var
 
 // Whether this variable is part of an S3 key.
 bool is_part_of_key(std::string_view name);
+// One that a store reads, such as AWS_REGION or HTTPS_PROXY.
+bool is_store_variable(std::string_view name);
 
 // The variables with which a program reaches the store: those of the settings and those in
 // `directory`. What a store reads from there by itself, and again when it changes, is left out;

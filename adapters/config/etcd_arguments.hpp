@@ -13,6 +13,11 @@
 
 namespace quorate::agent {
 
+// etcd dials every peer URL in its member list, and takes raft messages from whatever answers at an
+// http:// one. Any client can add such a URL, and it outlasts a new CA. No flag forbids that, but
+// etcd obeys this variable, and nothing can listen on port 0 (docs/etcd-facts.md#plain-peer-urls).
+inline constexpr const char* no_plain_http = "HTTP_PROXY=http://127.0.0.1:0";
+
 std::vector<std::string> etcd_arguments(const AgentConfig& config, const Settings& settings,
                                         const StartEtcd& start);
 

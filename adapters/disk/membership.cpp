@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
+#include "adapters/base/member_bounds.hpp"
 #include "adapters/base/number.hpp"
 #include "adapters/disk/proto_reader.hpp"
 #include "adapters/json/reader.hpp"
@@ -147,12 +148,11 @@ std::optional<ListedMember> parse_listed_member(std::string_view text) {
     const auto id = json.is_object() ? json.find("id") : json.end();
     if (id == json.end() || !id->is_number_unsigned()) return std::nullopt;
     Member member = member_of(json);
-    std::sort(member.urls.begin(), member.urls.end());
     const auto name = json.find("name");
-    return ListedMember{
-        MemberId{id->get<std::uint64_t>()},
-        name != json.end() && name->is_string() ? name->get<std::string>() : std::string(),
-        std::move(member.urls), member.learner};
+    return within_bounds(
+        {MemberId{id->get<std::uint64_t>()},
+         name != json.end() && name->is_string() ? name->get<std::string>() : std::string(),
+         std::move(member.urls), member.learner});
 }
 
 std::optional<std::vector<StoredMember>> v2_members(std::string_view snapshot,

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "adapters/base/member_bounds.hpp"
 #include "adapters/base/transfer.hpp"
 #include "adapters/etcd/auth_status.hpp"
 #include "adapters/etcd/changes.hpp"
@@ -90,9 +91,17 @@ ListedMember from_wire(const pb::Member& member) {
     listed.id = MemberId{member.id()};
     listed.name = member.name();
     listed.peer_urls.assign(member.peerurls().begin(), member.peerurls().end());
-    std::sort(listed.peer_urls.begin(), listed.peer_urls.end());
     listed.learner = member.islearner();
-    return listed;
+    return within_bounds(std::move(listed));
+}
+
+// A part of a list would give a wrong quorum.
+template <class Response>
+Answer<Response> with_few_members(Answer<Response> answer) {
+    const auto* response = std::get_if<Response>(&answer);
+    if (response == nullptr || std::cmp_less_equal(response->members_size(), listed_members_max))
+        return answer;
+    return Unknown{"etcd lists " + std::to_string(response->members_size()) + " members"};
 }
 
 template <class Response>
@@ -136,7 +145,7 @@ MemberStatus from_wire(const pb::StatusResponse& status) {
         if (alarm.kind == AlarmKind::nospace) member.alarm_nospace = true;
         if (alarm.kind != AlarmKind::corrupt) continue;
         member.alarm_corrupt = true;
-        member.accused.push_back(alarm.member);
+        if (member.accused.size() < listed_members_max) member.accused.push_back(alarm.member);
     }
     return member;
 }
@@ -307,7 +316,7 @@ Answer<MemberList> Client::members(Freshness freshness, Span deadline) {
     pb::MemberListRequest request;
     request.set_linearizable(linearizable);
     return then<MemberList>(
-        call(*wire_->link, methods::member_list, request, until),
+        with_few_members(call(*wire_->link, methods::member_list, request, until)),
         [&](const auto& response) { return list_from_wire(response, freshness); });
 }
 
@@ -315,7 +324,8 @@ Answer<Added> Client::add_learner(const std::string& peer_url, Span deadline) {
     pb::MemberAddRequest request;
     request.add_peerurls(peer_url);
     request.set_islearner(true);
-    return then<Added>(call(*wire_->link, methods::member_add, request, deadline_after(deadline)),
+    return then<Added>(with_few_members(call(*wire_->link, methods::member_add, request,
+                                             deadline_after(deadline))),
                        [](const auto& response) {
                            // The change itself went through raft, and the list is its result.
                            return Added{from_wire(response.member()),

@@ -12,6 +12,7 @@
 #include "adapters/base/files.hpp"
 #include "adapters/base/loop.hpp"
 #include "adapters/clock/clock.hpp"
+#include "adapters/config/etcd_arguments.hpp"
 #include "adapters/process/child.hpp"
 #include "adapters/revisions/snapshot_writer.hpp"
 #include "adapters/revisions/users.hpp"
@@ -53,7 +54,8 @@ namespace {
 
 std::vector<std::string> environment() {
     const char* path = std::getenv("PATH");
-    return {std::string("PATH=") + (path != nullptr ? path : "/usr/bin:/bin"), "ETCDCTL_API=3"};
+    return {std::string("PATH=") + (path != nullptr ? path : "/usr/bin:/bin"), "ETCDCTL_API=3",
+            no_plain_http};
 }
 
 // While the socket is open, the kernel gives its port to no other call and to no connection. etcd

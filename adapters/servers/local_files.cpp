@@ -195,28 +195,34 @@ Result<void> write_key_list(const machine::Layout& layout, const consensus::Acce
     return replace_file(layout.key_list(), json_lines(encoded(written)) + "\n");
 }
 
+bool is_of_listed_server(const std::string& address, const consensus::Addresses& known,
+                         const consensus::KeyList& list) {
+    return std::ranges::any_of(known, [&](const auto& one) {
+        return one.second == address && list.keys.contains(one.first);
+    });
+}
+
 peer::ServerKeys server_keys_of(const machine::Layout& layout) {
     struct Cached {
         std::mutex mutex;
         std::vector<FileStamp> stamps;
         consensus::KeyList list;
     };
-    const auto has_address = [layout, stamps = std::vector<FileStamp>(),
+    const auto list = [file = layout.key_list(), cached = std::make_shared<Cached>()] {
+        const std::lock_guard lock(cached->mutex);
+        const std::vector<FileStamp> stamps = stamps_of({file});
+        if (std::exchange(cached->stamps, stamps) != stamps || cached->list.keys.empty())
+            cached->list = read_key_list(file);
+        return cached->list;
+    };
+    const auto has_address = [layout, list, stamps = std::vector<FileStamp>(),
                               known = consensus::Addresses()](const std::string& address) mutable {
         const std::vector<FileStamp> now = stamps_of({layout.server()});
         if (std::exchange(stamps, now) != now)
             known = read_local_server(layout).value_or(LocalServer()).addresses;
-        return std::ranges::any_of(known, [&](const auto& one) { return one.second == address; });
+        return is_of_listed_server(address, known, list());
     };
-    return {layout.admissions(),
-            [file = layout.key_list(), cached = std::make_shared<Cached>()] {
-                const std::lock_guard lock(cached->mutex);
-                const std::vector<FileStamp> stamps = stamps_of({file});
-                if (std::exchange(cached->stamps, stamps) != stamps || cached->list.keys.empty())
-                    cached->list = read_key_list(file);
-                return cached->list;
-            },
-            has_address};
+    return {layout.admissions(), list, has_address};
 }
 
 Result<pki::ServerIdentity> read_identity(const machine::Layout& layout) {

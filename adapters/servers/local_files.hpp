@@ -39,6 +39,12 @@ struct ServerOptions {
 // The port for the reports of other agents, and etcd's ports unless the member is adopted.
 std::vector<std::uint16_t> ports_of_replica(const ServerOptions& options);
 
+// etcd has Quorate's certificates. `shared`: Setup::tls, which any server can write. So it counts
+// only under `quorate up`.
+inline bool has_own_tls(const ServerOptions& options, bool shared) {
+    return options.is_on_loopback ? shared : !options.is_adopted;
+}
+
 // As in a Greeting.
 inline const std::string& advertised_address(const ServerOptions& options) {
     return options.advertise.empty() ? options.bind : options.advertise;
@@ -52,6 +58,10 @@ struct LocalServer {
     consensus::ServerName given_up_by = {};  // consensus::is_given_up_by(); id 0: by none
     bool operator==(const LocalServer&) const = default;
 };
+
+// A server that is locked out keeps its address for as long as it has a member, but not its key.
+bool is_of_listed_server(const std::string& address, const consensus::Addresses& known,
+                         const consensus::KeyList& list);
 
 Result<LocalServer> read_local_server(const machine::Layout& layout);
 Result<void> write_local_server(const machine::Layout& layout, const LocalServer& server);

@@ -169,6 +169,12 @@ void Participant::count(const Acceptor& answer) {
     const bool agrees = round.proposed ? accepted && accepted->rank == round.proposed->rank
                                        : answer.promised == round.ballot;
     if (!agrees) return;
+    // A thief can foresee this ballot, and have it promised first with other keys.
+    const bool must_promise_keys = !round.proposed && round.staying &&
+                                   answer.name != acceptor_.name &&
+                                   round.staying->keys.contains(answer.name.replica);
+    if (must_promise_keys && answer.promised_keys != PromisedKeys{round.ballot, *round.staying})
+        return back_off();
     if (!round.proposed && accepted && (!round.highest || round.highest->rank < accepted->rank))
         round.highest = accepted;
     if (std::ranges::find(round.agreeing, answer.name) == round.agreeing.end())

@@ -85,6 +85,11 @@ Span time_for_data(const Facts& facts) {
     return time_for(facts.settings.policy, facts.space.largest_file);
 }
 
+Span time_for_data_within_quota(const Facts& facts) {
+    return std::min(time_for_data(facts),
+                    time_for(facts.settings.policy, quota_of(facts.settings)));
+}
+
 Span learner_limit(const Facts& facts) {
     return facts.settings.policy.learner_stuck_after + time_for_data(facts) * 2;
 }

@@ -28,6 +28,8 @@ void note_largest_file(Facts& facts);
 // How long a member may take to send, copy or open its database, in whole seconds. It is added to
 // each limit that waits for such work.
 Span time_for_data(const Facts& facts);
+// The same for a database no larger than the quota, whatever a member claims.
+Span time_for_data_within_quota(const Facts& facts);
 // How long a learner may show no progress. It shows none while it receives and opens a snapshot.
 Span learner_limit(const Facts& facts);
 

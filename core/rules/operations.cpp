@@ -89,7 +89,8 @@ bool lock_out_is_overdue(const State& state) {
     const Facts& facts = state.facts;
     if (!stage_is(facts, OperationStage::open) || !is_lock_out(*facts.record->operation))
         return false;
-    const Span limit = Span{facts.settings.policy.unresponsive_after.us / 2} + time_for_data(facts);
+    const Span limit =
+        Span{facts.settings.policy.unresponsive_after.us / 2} + time_for_data_within_quota(facts);
     return state.now >= facts.operations.stage_seen_at + limit;
 }
 

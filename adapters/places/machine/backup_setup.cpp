@@ -23,16 +23,11 @@ namespace quorate::machine {
 namespace {
 
 using agent::BackupSettings;
+using agent::is_store_variable;
 using agent::Variables;
 
 // Without retention a store grows until it is full. This deletes nothing younger than a week.
 constexpr const char* default_backup_keep = "within=7d,weekly=5,monthly=12";
-
-bool is_store_variable(std::string_view name) {
-    return name.starts_with("AWS_") || name.starts_with("RCLONE_") || name == "DOCKER_CONFIG" ||
-           name == "SSL_CERT_FILE" || name == "QUORATE_STORE_SECRETS_DIR" ||
-           name.ends_with("_PROXY") || name.ends_with("_proxy");
-}
 
 bool variable_is_path(std::string_view name) {
     return name.ends_with("_FILE") || name.ends_with("_DIR") || name.ends_with("_CONFIG") ||

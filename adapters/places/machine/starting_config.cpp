@@ -129,12 +129,16 @@ Result<Start> choose_generation(agent::AgentConfig& config, const Layout& layout
         return {setup->choices.election_timeout, setup->choices.election_timeout_max};
     };
     auto start = start_with(generation.id, layout, config.self, change_config);
-    if (start && is_on_trial(config, layout))
+    const Operation rollout = unfinished_rollout(layout).value_or(Operation());
+    // A lock-out is not reverted for what may pass, or what a thief can cause.
+    const bool tries_again =
+        is_lock_out(rollout) && (start || start.error().kind != FailureKind::refused);
+    if (start && !tries_again && is_on_trial(config, layout))
         if (auto counted = count_start(layout, generation.id, config.self); !counted)
             start = tl::unexpected(counted.error());
     if (start || generation.id == OperationId{}) return start;
     // The generation of a rollout that has ended is gone, and that is no failure.
-    if (unfinished_rollout(layout).value_or(Operation()).id == generation.id)
+    if (rollout.id == generation.id && !tries_again)
         generation.failure = text_of(start.error());
     else
         generation.id = {};

@@ -212,8 +212,8 @@ Result<void> Door::open() {
         return caller && caller->standing != consensus::Standing::unlisted;
     };
     serving.is_expected = [this](const std::string& address) {
-        return std::ranges::any_of(replication_.contacts().addresses(),
-                                   [&](const auto& known) { return known.second == address; });
+        return is_of_listed_server(address, replication_.contacts().addresses(),
+                                   pem_.server_keys().list());
     };
     const std::string address = options_.bind.empty() ? any_address() : options_.bind;
     port_ = QUORATE_TRY(

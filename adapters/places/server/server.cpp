@@ -337,8 +337,9 @@ class Server {
     const std::filesystem::path hosts_file_;
     const PrintLine print_line_;
     const Instant migrates_alone_at_ = clock::since_boot() + migration_waits_for_majority;
-    const bool tls_ = kept_setup(layout_).value_or(machine::Setup()).tls;  // it never changes
-    LocalServer local_;                                                    // as it is on the disk
+    LocalServer local_;  // as it is on the disk
+    const bool tls_ =
+        has_own_tls(local_.options, kept_setup(layout_).value_or(machine::Setup()).tls);
     bool has_followed_ = false;
     std::optional<consensus::SharedState> copied_;
     std::vector<ReplicaAddress> adopted_;  // as the agent knows them

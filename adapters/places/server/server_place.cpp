@@ -167,6 +167,7 @@ Result<std::unique_ptr<agent::Place>> ServerPlace::open(const machine::Layout& l
     const Ordinal self = server.self.replica;
     agent::AgentConfig config = QUORATE_TRY(starting_config(
         layout, self, std::bind_front(change_shared_config, through_server(layout))));
+    config.tls = has_own_tls(server.options, config.tls);
     config.network = network_of(server, config.tls);
     config.network.server_keys = server_keys_of(layout);
     if (server.given_up_by.id.value != 0) config.given_up_by = server.given_up_by.replica;

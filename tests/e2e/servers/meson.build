@@ -9,7 +9,7 @@ servers_tests = executable('servers',
   include_directories: root, override_options: together,
   cpp_args: '-DQUORATE_SHIFTED_CLOCK="' + shifted_clock.full_path() + '"',
   link_depends: shifted_clock,
-  link_with: e2e_support,
+  link_with: [e2e_support, adapters_server_place],
   dependencies: [gtest_main_light, gmock, json, threads])
 
 foreach part : range(2)

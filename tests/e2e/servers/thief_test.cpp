@@ -7,6 +7,7 @@
 #include <thread>
 
 #include "adapters/pki/signing_key.hpp"
+#include "adapters/places/server/shared_files.hpp"
 #include "adapters/process/pid_file.hpp"
 #include "adapters/servers/local_files.hpp"
 #include "adapters/servers/network.hpp"
@@ -209,12 +210,35 @@ TEST_F(LongRobbedServers, EndALockOutInWhichTheThiefHasDestroyedTheQuorum) {
     const Ran ran = at('a').quorate({"lock-out", "--secrets"});
     EXPECT_THAT(ran.out, HasSubstr("Quorate's secrets are replaced")) << ran.err;
     EXPECT_TRUE(lock_out_has_ended(before, "abc"));
-    await_in_status("recover plan");
+    await("a plan", [&] { return at('a').quorate({"recover", "plan"}).status == 0; });
     const auto plan = nlohmann::json::parse(at('a').must({"recover", "plan", "--output", "json"}));
     at('a').must({"recover", "apply", "--approve", plan["plan_id"]});
     await_steady("abc");
     write_with_new_files("abc");
     expect_no_write_lost();
+}
+
+TEST_F(LongRobbedServers, KeepTlsAlthoughTheSharedSettingsTurnItOff) {
+    form(1);
+    const auto turn_off = [](machine::SharedConfig& config, const auto&) {
+        config.setup.tls = false;
+        return Result<void>();
+    };
+    ASSERT_TRUE(servers::change_shared_config(servers::through_server(at('a').layout()), turn_off));
+    at('a').must({"lock-out", "--secrets"});
+    EXPECT_TRUE(at('a').client(at('a').layout().pki())->status(seconds(30)).serves);
+}
+
+TEST_F(LongRobbedServers, ReadOnlyTheBeginningOfHugePeerUrls) {
+    form(2);
+    std::string urls = "https://server-1.quorate:2380";
+    for (int port = 1; port < 100; ++port)
+        urls += ",https://" + std::string(1'000, 'x') + ":" + std::to_string(port);
+    set_peer_urls(member_id(at('a'), "b"), urls);
+    const auto answer =
+        at('a').client(at('a').layout().pki())->members(Freshness::linearizable, seconds(30));
+    for (const ListedMember& member : std::get<MemberList>(answer).members)
+        EXPECT_LT(member.peer_urls.size() * member.peer_urls.back().size(), 2'000U);
 }
 
 TEST_F(LongRobbedServers, RefuseALockOutThatTheyCannotBegin) {

@@ -27,6 +27,15 @@ SharedConfig config_with_every_part() {
     return config;
 }
 
+TEST(SharedConfig, GivesTheBackupNoVariableThatRunsAProgram) {
+    const test::TempDir dir;
+    agent::BackupSettings settings;
+    settings.environment = {{"AWS_REGION", "eu"}, {"LD_PRELOAD", "x"}, {"LD_AUDIT=x:_PROXY", "x"}};
+    ASSERT_TRUE(agent::write_credentials(dir.path(), {{"PATH", "x"}}));
+    EXPECT_EQ(store_variables(settings, dir.path()).value(),
+              (agent::Variables{{"AWS_REGION", "eu"}}));
+}
+
 TEST(SharedConfig, ComesBackFromItsTexts) {
     const SharedConfig config = config_with_every_part();
     EXPECT_TRUE(config_in(texts_of(config)).value() == config);

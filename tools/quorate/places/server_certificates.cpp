@@ -70,11 +70,11 @@ class CaDirectory final : public CaStore {
     std::string left_after_lock_out() const override {
         note_staying(servers::ask_view(layout_).value_or(consensus::ServerView()), {});
         std::string text = "- These servers get the new secrets:";
-        for (const std::string& server : staying_)
-            text += " " + server + (server == *staying_.rbegin() ? "." : ",");
+        for (const auto& [which, server] : staying_)
+            text += " " + server + (which == staying_.rbegin()->first ? "." : ",");
         text +=
             " If one is not yours, lock it out next, also if it has left again.\n- Check that " +
-            remote_.command("set") + " and the backup are as you left them.\n";
+            remote_.command("set") + " shows your settings.\n" + check_of_backup();
         if (present(layout_.adopted_members()))
             text +=
                 "- etcd has your own certificates, which Quorate does not change. Until you "
@@ -96,6 +96,31 @@ class CaDirectory final : public CaStore {
     }
 
   private:
+    // A thief may have written this text, with codes that hide it on a terminal.
+    static std::string shown_safely(std::string text) {
+        std::ranges::replace_if(
+            text, [](char letter) { return letter < ' ' || letter > '~'; }, '?');
+        return text;
+    }
+
+    // With an endpoint, a proxy or a recipient of its own, a thief would get all later backups.
+    std::string check_of_backup() const {
+        const auto settings = agent::read_backup_settings(machine::backup_settings_file(layout_))
+                                  .value_or(std::nullopt);
+        if (!settings) return {};
+        std::string text =
+            "- Check that all of this is yours: the backup goes to " + settings->store;
+        for (const std::string& recipient : settings->encrypt_to)
+            text += ", encrypted to " + recipient;
+        for (const auto& [name, value] : settings->environment)
+            text += ", " + name + "=" + value;
+        for (const auto& [name, value] :
+             agent::read_credentials(machine::backup_credentials_directory(layout_))
+                 .value_or(agent::Variables()))
+            text += ", the secret " + name;
+        return shown_safely(text) + ".\n";
+    }
+
     static tl::unexpected<Failure> refusal(const std::string& why) {
         return failure_of(FailureCause::refusal, "nothing was changed: " + why);
     }
@@ -126,7 +151,8 @@ class CaDirectory final : public CaStore {
         for (const auto& [replica, server] : view.state->servers)
             if (!server.is_untrusted && std::ranges::count(untrusted, server.id) == 0) {
                 const std::string* address = view.addresses.find(replica);
-                staying_.insert(server.name + (address == nullptr ? "" : " at " + *address));
+                staying_[{replica, server.key}] =
+                    shown_safely(server.name + (address == nullptr ? "" : " at " + *address));
             }
     }
 
@@ -141,7 +167,8 @@ class CaDirectory final : public CaStore {
 
     ServerRemote& remote_;
     const machine::Layout& layout_;
-    mutable std::set<std::string> staying_;  // as listed before and after a lock-out has begun
+    // As listed before and after a lock-out has begun. A thief may have taken the name of another.
+    mutable std::map<std::pair<Ordinal, consensus::ServerKey>, std::string> staying_;
 };
 
 }  // namespace

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "core/consensus/participant.hpp"
 #include "core/wire/consensus.hpp"
 
 namespace quorate::consensus {
@@ -122,6 +123,32 @@ TEST_F(LockingOut, NeedsEveryServerThatStays) {
     };
     EXPECT_TRUE(refusal({ServerId{3}}).starts_with("no answer from server b,"));
     EXPECT_EQ(refusal({ServerId{2}, ServerId{3}}), "");
+}
+
+TEST_F(LockingOut, IsNotProposedOnAPromiseThatAThiefHasGotFirstWithOtherKeys) {
+    const auto is_proposed = [&](bool thief_is_first) {
+        const Instant now{1};
+        Participant a({three.acceptors[0], {}, three}, 1, now);
+        Participant b({three.acceptors[1], {}, three}, 2, now);
+        std::vector<Envelope> sent =
+            a.receive(Ordinal{1}, Poll{AcceptorId{2}, {}, true}, now).messages;
+        const auto send = [&](const Ready& ready) {
+            std::ranges::copy(ready.messages, std::back_inserter(sent));
+        };
+        send(a.submit({RequestId{1}, lock_out_of({ServerId{3}}), now + minutes(1)}, now));
+        for (std::size_t i = 0; i < sent.size() && i < 100; ++i) {
+            const Message message = sent[i].message;
+            if (std::holds_alternative<Poll>(message)) continue;
+            if (const auto* prepare = std::get_if<Prepare>(&message);
+                prepare && prepare->staying && thief_is_first)
+                b.receive(Ordinal{2}, Prepare{prepare->ballot, trusted_keys(state)}, now);
+            for (const Envelope& reply : b.receive(Ordinal{0}, message, now).messages)
+                send(a.receive(Ordinal{1}, reply.message, now));
+        }
+        return b.acceptor().accepted->state.record->operation.has_value();
+    };
+    EXPECT_TRUE(is_proposed(false));
+    EXPECT_FALSE(is_proposed(true));
 }
 
 TEST_F(LockingOut, IsRefusedIfAThiefHasGivenItselfMoreVotes) {

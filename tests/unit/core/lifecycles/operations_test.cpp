@@ -608,6 +608,11 @@ TEST(OverdueLockOut, RestartsAMemberWithoutAQuorum) {
     EXPECT_EQ("none", moved(turn_restart(with_turn(state, 2, seconds(4)))));
     EXPECT_EQ("Y23 -> ending", moved(turn_restart(with_turn(state, 2, seconds(5)))));
 }
+TEST(OverdueLockOut, IsNotPutOffByAMemberThatClaimsAHugeDatabase) {
+    State state = held_up(rolling(2), minutes(3));
+    state.facts.space.largest_file = Bytes{1ULL << 62};
+    EXPECT_EQ("Y22", answer(turn_restart(state)));
+}
 TEST(OverdueLockOut, WaitsForEveryAgent) {
     State unreported = held_up(rolling(2), minutes(5));
     State off = unreported;
