@@ -48,7 +48,8 @@ bool replaces_static_pod(const agent::OwnersStart& start) {
 }
 
 KubeadmNode examine_node() {
-    return {.etcd_manifest = presence_of(etcd_manifest),
+    return {.etcd_manifest =
+                second_manifest(kept_manifest) ? Presence::there : presence_of(etcd_manifest),
             .any_manifest = presence_of_manifests(),
             .cluster_ca = presence_of(pki_directory / "ca.crt"),
             .etcd_ca = presence_of(etcd_pki / "ca.crt"),
@@ -99,13 +100,14 @@ Epoch epoch_of_control_plane() {
 
 // After SIGTERM an API server goes on feeding its watches from the old cache for up to a minute.
 Result<std::vector<std::string>> restart_control_plane(Epoch epoch) {
-    std::vector<std::string> killed;
-    for (const std::string name : {"kube-apiserver", "kube-controller-manager", "kube-scheduler"})
-        if (const auto pod = read_static_pod(manifests / (name + ".yaml")))
-            if (const auto pid = process_of(*pod); pid && ::kill(*pid, SIGKILL) == 0)
-                killed.push_back(name);
+    std::vector<std::string> missed;
+    for (const std::string name : control_plane) {
+        const auto pod = read_static_pod(manifests / (name + ".yaml"));
+        const auto pid = pod ? process_of(*pod) : std::nullopt;
+        if (!pid || ::kill(*pid, SIGKILL) != 0) missed.push_back(name);
+    }
     QUORATE_TRY(replace_file(epoch_file, std::to_string(epoch.value) + "\n"));
-    return killed;
+    return missed;
 }
 
 }  // namespace quorate::kubeadm

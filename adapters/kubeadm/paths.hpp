@@ -14,11 +14,14 @@ inline const std::filesystem::path pki_directory = kubernetes_directory / "pki";
 inline const std::filesystem::path etcd_pki = pki_directory / "etcd";
 inline const std::filesystem::path api_server_certificate =
     pki_directory / "apiserver-etcd-client.crt";
+// Each has the manifest NAME.yaml.
+inline constexpr const char* control_plane[] = {"kube-apiserver", "kube-controller-manager",
+                                                "kube-scheduler"};
 
 // It exists for as long as Quorate's unit for etcd does.
 inline const std::filesystem::path kept_directory = "/etc/quorate/kubeadm";
 inline const std::filesystem::path kept_manifest = kept_directory / "etcd.yaml";
-// The manifest of a member that was given up without its data.
+// A manifest that had come back, or that of a member which was given back without its data.
 inline const std::filesystem::path former_manifest = "/etc/quorate/former-etcd.yaml";
 // Not in the directory of the server, which must be able to start after it has lost that.
 inline const std::filesystem::path etcd_program = "/opt/quorate-etcd/etcd";

@@ -1,8 +1,10 @@
 #include "adapters/kubeadm/shared_settings.hpp"
 
 #include <boost/algorithm/string/replace.hpp>
+#include <sstream>
 
 #include "adapters/base/files.hpp"
+#include "adapters/etcd/url.hpp"
 #include "adapters/json/codec.hpp"
 #include "adapters/json/reader.hpp"
 #include "adapters/json/text.hpp"
@@ -58,6 +60,18 @@ Result<MemberTemplate> own_template(const agent::OwnersEtcd& etcd) {
                 file);
     }
     own.arguments.assign(etcd.start().command.begin() + 1, etcd.start().command.end());
+    // Only the address of the peer URL is replaced by that of the new node.
+    const auto peer = QUORATE_TRY(etcd::parse_url(etcd.option("initial-advertise-peer-urls")));
+    const std::set<std::string> hosts{peer.host, "127.0.0.1", "::1", "localhost", "0.0.0.0", "::"};
+    for (const auto& [name, value] : etcd.options()) {
+        std::istringstream urls(name.ends_with("-urls") ? value : "");
+        for (std::string url; std::getline(urls, url, ',');)
+            if (!hosts.contains(etcd::parse_url(url).value_or(etcd::Url()).host))
+                return refused("has " + url + " in --" + name +
+                                   ", an address that a new node lacks; "
+                                   "listen on 0.0.0.0 instead, or run this on another node",
+                               etcd.start().unit);
+    }
     return own;
 }
 

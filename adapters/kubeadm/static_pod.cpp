@@ -42,7 +42,9 @@ std::string obstacle_in(const YAML::Node& spec, const YAML::Node& container) {
             !scalar(mount, "subPath").empty())
             return "mounts the volume " + scalar(mount, "name") + " at " +
                    scalar(mount, "mountPath") +
-                   ", which is not its path on this machine; make the two equal";
+                   ", which is not its path on this machine; in one edit, put its hostPath into "
+                   "its mountPath and into the flags that name it, such as --data-dir. Do not "
+                   "change hostPath";
     for (const YAML::Node& variable : items(container, "env"))
         if (!child(variable, "valueFrom").IsNull())
             return "takes " + scalar(variable, "name") + " from the pod; give it a value";
@@ -90,6 +92,13 @@ Result<StaticPod> parse_static_pod(const std::string& text, const std::filesyste
             pod.command.push_back(word.Scalar());
     for (const YAML::Node& variable : items(container, "env"))
         pod.environment.push_back(scalar(variable, "name") + "=" + scalar(variable, "value"));
+    const std::string data = pod.options()["data-dir"] + "/";
+    const auto holds_data = [&](const YAML::Node& mount) {
+        return data.starts_with((std::filesystem::path(scalar(mount, "mountPath")) / "").native());
+    };
+    if (pod.obstacle.empty() && std::ranges::none_of(items(container, "volumeMounts"), holds_data))
+        pod.obstacle =
+            "has no volume for --data-dir; give it one with the same path inside and outside";
     return pod;
 }
 
@@ -97,6 +106,22 @@ Result<StaticPod> read_static_pod(const std::filesystem::path& file) {
     const auto text = QUORATE_TRY(read_file(file));
     if (!text) return refused("is missing; put it back", file);
     return parse_static_pod(*text, file);
+}
+
+std::optional<std::filesystem::path> second_manifest(const std::filesystem::path& own) {
+    const auto data_of = [](const std::filesystem::path& file) {
+        const auto pod = read_static_pod(file);
+        return pod ? pod->options()["data-dir"] : "";
+    };
+    for (const std::string& name : names_in(manifests).value_or(std::vector<std::string>())) {
+        const std::filesystem::path file = manifests / name;
+        if (file == etcd_manifest || name.starts_with('.') ||
+            std::ranges::count(control_plane, file.stem().native()) > 0)
+            continue;
+        if (const std::string data = data_of(file); !data.empty() && data == data_of(own))
+            return file;
+    }
+    return std::nullopt;
 }
 
 std::optional<pid_t> process_of(const StaticPod& pod) {
@@ -113,7 +138,8 @@ std::optional<pid_t> process_of(const StaticPod& pod) {
         if (command != wanted || ::stat(proc.c_str(), &owner) != 0 || owner.st_uid != 0 ||
             is_same_file(proc / "root", "/"))
             continue;
-        for (const char* option : {"key-file", "etcd-keyfile", "kubeconfig"})
+        for (const char* option :
+             {"key-file", "etcd-keyfile", "service-account-private-key-file", "kubeconfig"})
             if (has_mounted(proc / "root", options[option])) return pid;
     }
     return std::nullopt;

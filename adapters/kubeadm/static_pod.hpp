@@ -17,7 +17,7 @@ struct StaticPod {
     std::string image;
     std::vector<std::string> command;      // not empty; the program first
     std::vector<std::string> environment;  // NAME=value
-    // Why that command would not do the same outside of the pod; empty: it would.
+    // For etcd: why that command would not do the same outside of the pod; empty: it would.
     std::string obstacle;
 
     agent::EtcdOptions options() const;
@@ -28,8 +28,12 @@ struct StaticPod {
 Result<StaticPod> parse_static_pod(const std::string& text, const std::filesystem::path& file);
 Result<StaticPod> read_static_pod(const std::filesystem::path& file);
 
-// The process of root in a container that has this command, and has mounted this machine's
-// certificates of etcd or its kubeconfig. Any other pod could have the command alone. Needs root.
+// A manifest besides etcd.yaml whose pod has the same data as that of `own`. The kubelet runs every
+// file there, also a copy that a person has left.
+std::optional<std::filesystem::path> second_manifest(const std::filesystem::path& own);
+
+// The process of root in a container that has this command, and has mounted this machine's file
+// of the key or the kubeconfig in it. Any other pod could have the command alone. Needs root.
 std::optional<pid_t> process_of(const StaticPod& pod);
 
 // The program of that process, as this machine reaches it for as long as the process runs.

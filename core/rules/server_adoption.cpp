@@ -11,6 +11,12 @@ bool goal_is_started(const ServerAdoptionFacts& facts) {
     return facts.configured == facts.goal && (facts.running == facts.goal || facts.has_restarted);
 }
 
+// Beside a member that is adopted. It must go at once, and that restarts nothing.
+bool manifest_is_back(const ServerAdoptionFacts& facts) {
+    return adopts(facts) && facts.pod && facts.running == Manager::quorate &&
+           facts.configured == Manager::owner;
+}
+
 bool adopted_member_runs(const ServerAdoptionFacts& facts) {
     return adopts(facts) && goal_is_started(facts) && facts.is_adopted;
 }
@@ -26,7 +32,7 @@ bool owner_has_it_back(const ServerAdoptionFacts& facts) {
            (facts.own_serves || facts.has_failed || !facts.has_data);
 }
 bool claimed_adoption_has_failed(const ServerAdoptionFacts& facts) {
-    return adopts(facts) && facts.is_claimed && facts.has_failed;
+    return adopts(facts) && facts.is_claimed && facts.has_failed && !manifest_is_back(facts);
 }
 bool handover_has_failed(const ServerAdoptionFacts& facts) { return facts.has_failed; }
 bool started_member_is_claimed(const ServerAdoptionFacts& facts) {
@@ -68,20 +74,19 @@ bool unit_is_unwritten(const ServerAdoptionFacts& facts) {
 }
 // kubeadm leaves a pod alone while etcd is external. While etcd is local, it adds and removes
 // members, and writes manifests. So etcd is external from before the first member changes hands
-// until the last one is back. A manifest that has come back must go also while no API server
-// answers.
+// until the last one is back.
 bool is_undeclared(const ServerAdoptionFacts& facts) {
     return adopts(facts) && facts.pod && facts.pod->has_unit && !facts.pod->is_declared;
 }
 bool kubeadm_still_manages_etcd(const ServerAdoptionFacts& facts) {
-    return is_undeclared(facts) && facts.configured == Manager::owner && !facts.is_adopted;
+    return is_undeclared(facts) && facts.configured == Manager::owner;
 }
 bool kubeadm_may_manage_it_again(const ServerAdoptionFacts& facts) {
     return is_undeclared(facts) && adopted_member_serves(facts);
 }
 bool kubeadm_is_to_manage_etcd(const ServerAdoptionFacts& facts) {
     return owner_has_it_back(facts) && facts.pod && facts.pod->is_last_agent &&
-           !facts.pod->is_declared && facts.has_data && !(facts.has_failed && facts.is_forced);
+           !facts.pod->is_declared && !(facts.has_failed && facts.is_forced);
 }
 bool kubeadm_cannot_be_told(const ServerAdoptionFacts& facts) {
     return (kubeadm_is_to_manage_etcd(facts) || kubeadm_may_manage_it_again(facts)) &&
@@ -120,6 +125,7 @@ constexpr ServerAdoptionRow server_adoption_rows[] = {
     {handover_has_failed,           {ServerAdoptionStep::give_up,       "the member could not change hands"}},
     {former_etcd_holds_clients_up,  {ServerAdoptionStep::end_former_etcd, "the former etcd only waits for watches; ends it"}},
     {started_member_is_claimed,     {ServerAdoptionStep::wait,          "waits for the member to serve"}},
+    {manifest_is_back,              {ServerAdoptionStep::configure,     "takes the manifest from the kubelet again"}},
     {snapshot_is_missing,           {ServerAdoptionStep::take_snapshot, "takes a snapshot, and compares it with the member"}},
     {restart_could_cost_the_quorum, {ServerAdoptionStep::wait,          "waits for all other members to serve"}},
     {kubeadm_still_manages_etcd,    {ServerAdoptionStep::declare,       "tells kubeadm that etcd is external"}},

@@ -189,7 +189,7 @@ void Owner::carry_out(std::uint8_t o, Command& command) {
     switch (command.next) {
         case ServerAdoptionStep::wait:
         case ServerAdoptionStep::take_snapshot:
-        case ServerAdoptionStep::write_unit:
+        case ServerAdoptionStep::write_unit:  // these four are in sim/kubeadm
         case ServerAdoptionStep::stop_unit:
         case ServerAdoptionStep::remove_unit:
         case ServerAdoptionStep::declare:

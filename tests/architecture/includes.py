@@ -62,7 +62,7 @@ ARROWS = {
     "adapters/config": EDGE + ["adapters/etcd", "adapters/peer", "adapters/machine", "adapters/process",
                                "core/rules"],
     "adapters/config/vcluster": EDGE + ["adapters/config"],
-    "adapters/kubeadm": EDGE + ["adapters/config", "adapters/pki", "core/rules"],
+    "adapters/kubeadm": EDGE + ["adapters/config", "adapters/etcd", "adapters/pki", "core/rules"],
     "adapters/seed": EDGE + ["adapters/config", "adapters/disk", "adapters/etcd", "adapters/pki",
                              "adapters/process", "adapters/revisions", "adapters/revisions/import",
                              "adapters/backup", "adapters/machine", "core/rules"],

@@ -12,3 +12,5 @@ test('systemd', python, args: [files('systemd_test.py'), source_root, quorate], 
   env: quiet, suite: ['deploy', 'long'], timeout: 1500)
 test('adoption', python, args: [files('adoption_test.py'), source_root, quorate], depends: [quorate, quorate_sim],
   env: quiet, suite: ['deploy', 'long'], timeout: 3000)
+test('kubeadm', python, args: [files('kubeadm_test.py'), source_root, quorate], depends: [quorate, quorate_sim],
+  env: quiet, suite: ['deploy', 'long'], timeout: 3000)

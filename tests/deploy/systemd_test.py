@@ -58,6 +58,8 @@ def own_control_groups():
 
 
 class Machine:
+    options = ()  # of systemd-nspawn
+
     def __init__(self, name, folder):
         self.name = name
         self.folder = folder
@@ -94,12 +96,17 @@ class Machine:
     def boot(self):
         for group in self.groups:
             group.mkdir()
+            # No process can enter a group of version 1 whose cpuset is empty.
+            for limit in (group / "cpuset.cpus", group / "cpuset.mems"):
+                if (group / "tasks").exists() and limit.exists():
+                    limit.write_text((group.parent / limit.name).read_text())
         enter = "".join(f"echo $$ >{group}/cgroup.procs;" for group in self.groups)
         with open(self.folder / "console", "a") as console:
             self.container = subprocess.Popen(
                 ["sh", "-ec", enter + 'exec "$@"', "sh", "systemd-nspawn", "--boot", "--register=no", "--keep-unit",
                  "--console=pipe", "--resolv-conf=off", "--link-journal=no", "--machine", self.name, "--directory",
-                 self.root, f"--network-namespace-path=/run/netns/{self.name}", "--", "--unit=multi-user.target"],
+                 self.root, f"--network-namespace-path=/run/netns/{self.name}", *self.options, "--",
+                 "--unit=multi-user.target"],
                 stdin=subprocess.DEVNULL, stdout=console, stderr=console)
         until(f"the boot of {self.name}", self.has_booted)
 

@@ -18,6 +18,7 @@
 #include <string_view>
 
 #include "sim/enumerate/enumerate.hpp"
+#include "sim/kubeadm/life.hpp"
 #include "sim/lock_out/life.hpp"
 #include "sim/run/run.hpp"
 #include "sim/script/script.hpp"
@@ -74,12 +75,11 @@ std::vector<Detected> detections_of(const sim::RunVerdict& verdict) {
 }
 
 constexpr std::string_view on_servers = " on servers";
-constexpr std::string_view of_lock_outs = " of lock-outs";
 
 bool by_seed(const std::string& where) { return where.starts_with("seed "); }
 std::string name_of_life(std::uint64_t seed, const std::string& place) {
-    const std::string_view suffix = place == "servers" ? on_servers : of_lock_outs;
-    return "seed " + std::to_string(seed) + std::string(place.empty() ? "" : suffix);
+    const std::string suffix = place == "servers" ? std::string(on_servers) : " of " + place;
+    return "seed " + std::to_string(seed) + (place.empty() ? "" : suffix);
 }
 sim::RunOptions options_of(const std::string& where) {
     sim::RunOptions options;
@@ -90,10 +90,13 @@ sim::RunOptions options_of(const std::string& where) {
 
 std::vector<Detected> live_seed(const std::string& where, bool twice, sim::OracleCounts& counts) {
     const sim::RunOptions options = options_of(where);
-    if (where.ends_with(of_lock_outs)) {
-        const std::string broken = sim::live_lock_out(options.seed).broken;
-        return broken.empty() ? std::vector<Detected>() : std::vector{Detected{"THIEF", broken}};
-    }
+    const auto found = [](const char* id, const std::string& broken) {
+        return broken.empty() ? std::vector<Detected>() : std::vector{Detected{id, broken}};
+    };
+    if (where.ends_with(" of lock-outs"))
+        return found("THIEF", sim::live_lock_out(options.seed).broken);
+    if (where.ends_with(" of kubeadm"))
+        return found("KUBEADM", sim::live_kubeadm(options.seed).broken);
     const sim::RunVerdict verdict = sim::run_seed(options);
     sim::add(counts, verdict.counts);
     std::vector<Detected> detected = detections_of(verdict);
@@ -293,7 +296,8 @@ void reduce(Left& left) {
         for (const std::size_t one : switches)
             live[one] = true;
         live_all(mutant, how, left);
-        if (how.shrink && left.killed && by_seed(left.where) && mutant.place != "lock-outs")
+        if (how.shrink && left.killed && by_seed(left.where) &&
+            (mutant.place.empty() || mutant.place == "servers"))
             reduce(left);
     } else {
         listen_for_canary(switches, mutant, how, left);

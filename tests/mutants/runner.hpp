@@ -19,7 +19,7 @@ struct Mutant {
     std::vector<std::string> scenarios;
     std::vector<std::string> boundaries;  // "wiped-follower agent-dies": reference and fault
     std::uint64_t seeds = 0;
-    std::string place = {};  // of its seeds' lives: "servers", "lock-outs", or empty for pods
+    std::string place = {};               // of its seeds' lives: as in generate.py; empty for pods
     std::vector<std::string> known = {};  // lives that killed it before; they run first
 };
 

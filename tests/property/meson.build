@@ -1,7 +1,7 @@
 # Lives of whole clusters, and the simulator that runs them.
 sim_tests = executable('sim_tests', 'sim_apart_test.cpp', 'sim_boundaries_test.cpp', 'sim_host_test.cpp', 'sim_leap_laws.cpp',
   'sim_lives_test.cpp', 'sim_oracle_bites.cpp', 'sim_properties.cpp', 'sim_tape_test.cpp', 'sim_twice_test.cpp',
-  '../../tools/simulator/apart.cpp', 'sim_migration_test.cpp', 'sim_lock_out_test.cpp', 'sim_findings_test.cpp', 'sim_excuses_test.cpp',
+  '../../tools/simulator/apart.cpp', 'sim_migration_test.cpp', 'sim_lock_out_test.cpp', 'sim_kubeadm_test.cpp', 'sim_findings_test.cpp', 'sim_excuses_test.cpp',
   include_directories: root, override_options: together, link_with: sim_lib, dependencies: gtest_main_optimized)
 
 # Seeds 1 to 300, and those in covering_seeds.txt. The long ones start first, so that no core is idle at the end.

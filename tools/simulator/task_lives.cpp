@@ -1,8 +1,9 @@
-// quorate sim migrations, backups and lock-outs: simulated lives of what runs outside of the
-// agents, with faults.
+// quorate sim migrations, backups, lock-outs and kubeadm: simulated lives of what runs outside of
+// the agents, with faults.
 #include <iostream>
 
 #include "sim/backup/life.hpp"
+#include "sim/kubeadm/life.hpp"
 #include "sim/lock_out/life.hpp"
 #include "sim/migration/life.hpp"
 #include "tools/simulator/swarm.hpp"
@@ -51,6 +52,12 @@ void add_backups(const Verb& program) {
 void add_lock_outs(const Verb& program) {
     add_lives(program.add_verb("lock-outs", "simulates servers that lock out a thief, with faults"),
               "1..2000", sim::live_lock_out);
+}
+
+void add_kubeadm_lives(const Verb& program) {
+    add_lives(
+        program.add_verb("kubeadm", "simulates adoptions of kubeadm's static pods, with faults"),
+        "1..20000", sim::live_kubeadm);
 }
 
 }  // namespace quorate::cli

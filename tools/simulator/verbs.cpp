@@ -215,6 +215,7 @@ void add_sim_verbs(const Verb& program) {
     two.runs([asked] { return diff(*asked); });
     add_migrations(program);
     add_lock_outs(program);
+    add_kubeadm_lives(program);
     add_backups(program);
     add_xv(program);
 }

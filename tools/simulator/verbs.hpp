@@ -9,6 +9,7 @@ void add_sim_verbs(const Verb& program);
 void add_swarm_verbs(const Verb& program);
 void add_migrations(const Verb& program);
 void add_lock_outs(const Verb& program);
+void add_kubeadm_lives(const Verb& program);
 void add_backups(const Verb& program);
 void add_xv(const Verb& program);
 

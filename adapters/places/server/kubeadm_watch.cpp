@@ -3,6 +3,7 @@
 #include "adapters/clock/clock.hpp"
 #include "adapters/kubeadm/node.hpp"
 #include "adapters/kubeadm/paths.hpp"
+#include "adapters/kubeadm/static_pod.hpp"
 #include "adapters/places/server/agent_keeper.hpp"
 #include "adapters/places/server/directory.hpp"
 #include "adapters/servers/calls.hpp"
@@ -11,6 +12,17 @@ namespace quorate::servers {
 namespace {
 
 constexpr Span kubeadm_renewal_period = seconds(15);
+
+std::string why_a_pod_may_start(const KubeadmNode& node) {
+    if (const auto second = kubeadm::second_manifest(kubeadm::kept_manifest))
+        return second->string() +
+               " makes the kubelet start a second etcd; move it out of that directory";
+    return kubeadm::etcd_manifest.string() +
+           (node.etcd_manifest == Presence::there
+                ? " is back, so the kubelet would start a second etcd; on that node, run sudo "
+                  "quorate adopt apply"
+                : " cannot be looked up, so the kubelet might start a second etcd");
+}
 
 }  // namespace
 
@@ -34,23 +46,20 @@ bool KubeadmWatch::look() {
     }
     renew_certificates();
     if (step == NodeStep::run_agent) return true;
-    report_held_agent(
-        kubeadm::etcd_manifest.string() +
-        (node.etcd_manifest == Presence::there
-             ? " is back, so the kubelet would start a second etcd; on that node, run "
-               "sudo quorate adopt apply"
-             : " cannot be looked up, so the kubelet might start a second etcd"));
+    report_held_agent(why_a_pod_may_start(node));
     return false;
 }
 
 void KubeadmWatch::follow(const ClusterRecord& record, MemberId serving) {
     if (!control_plane_is_stale(record, self_.replica, serving, epoch_of_control_plane_)) return;
     epoch_of_control_plane_ = record.epoch;
-    const auto killed = kubeadm::restart_control_plane(record.epoch);
-    if (!killed) return print_line_(text_of(killed.error()));
-    for (const std::string& name : *killed)
-        print_line_("etcd's data was restored or rebuilt; ended " + name +
-                    ", which the kubelet starts again");
+    print_line_(
+        "etcd's data was restored or rebuilt; ends the control plane, which the kubelet starts "
+        "again");
+    const auto missed = kubeadm::restart_control_plane(record.epoch);
+    if (!missed) return print_line_(text_of(missed.error()));
+    for (const std::string& name : *missed)
+        print_line_("found no process of " + name + "; if it runs on this node, restart it");
 }
 
 void KubeadmWatch::renew_certificates() {

@@ -146,10 +146,12 @@ class Server {
     void tend_children() {
         if (is_stopping_ || is_pausing_) return;
         if (layout_.is_of_up() && present(layout_.paused())) return pause();
-        const bool holds_agent = kubeadm_ && !kubeadm_->look();
-        if (copied_ || holds_agent) keeper_.agent().allow_start(!holds_agent);
-        // At SIGTERM it would stop its etcd.
-        if (holds_agent) keeper_.agent().signal(SIGKILL);
+        if (kubeadm_ && !kubeadm_->look()) {
+            keeper_.agent().signal(SIGKILL);  // at SIGTERM it would stop its etcd
+            keeper_.agent().stop([] {});
+        } else if (copied_) {
+            keeper_.agent().allow_start(true);
+        }
         const bool may_migrate =
             replication_.view().is_confirmed || clock::since_boot() >= migrates_alone_at_;
         migration_.allow_start(may_migrate &&

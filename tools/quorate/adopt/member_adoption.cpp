@@ -136,7 +136,7 @@ class MemberAdoption {
         if (!etcd_ || !disk::examine_etcd(etcd_->data_directory(), data, etcd_->wal_directory()))
             return {};
         const Version written = parse_version(data.cluster_version);
-        if (pod_) return pod_->check_image_reads(written);
+        if (pod_) return pod_->check_way_back(*etcd_, written);
         const auto binary = QUORATE_TRY(process::find_etcd(etcd_->start().command.front()));
         if (!binary_is_older(binary.version, written)) return {};
         return refused(
@@ -448,6 +448,7 @@ class MemberAdoption {
         if (present(layout_.root())) QUORATE_TRY(servers::set_stopped_server_aside(layout_));
         QUORATE_TRY(servers::unmark(layout_));
         QUORATE_TRY(forget_password());
+        if (pod_) QUORATE_TRY(forget_pod_unit());
         return forget_service();
     }
 

@@ -302,7 +302,9 @@ Result<void> add_kubeadm_node(const EtcdUnit& unit, const agent::OwnersAccess& a
     QUORATE_TRY(unit.enable());
     if (QUORATE_TRY(unit.state()).running == Manager::none) QUORATE_TRY(unit.restart());
     QUORATE_TRY(await_vote(layout, timeout, unit.name()));
-    std::cout << "If this machine is no node yet, run kubeadm join --control-plane on it now."
+    std::cout << "If this machine is no node yet, run kubeadm join --control-plane on it now. Its "
+                 "--certificate-key must be from an upload-certs with --config; see "
+                 "docs/servers/kubeadm.md."
               << std::endl;
     return {};
 }

@@ -124,8 +124,9 @@ std::vector<checkup::Finding> risks_of_kubeadm() {
                          "renew them yourself"});
     risks.push_back({"kubeadm", "KubeOne, Ansible or the like may write kubeadm-config again",
                      "let their files say that etcd is external"});
-    risks.push_back({"kubeadm", "monitoring that finds etcd by its pod loses it",
-                     "give it the addresses of the nodes"});
+    risks.push_back({"kubeadm",
+                     "monitoring and backup scripts that use the pod of etcd stop working",
+                     "give them the addresses of the nodes"});
     return risks;
 }
 

@@ -27,9 +27,21 @@ bool client_port_is_closed() {
 
 }  // namespace
 
-Result<void> PodHandover::check_image_reads(Version written) const {
-    if (present(kubeadm::etcd_manifest) || !unit_.has_drop_in()) return {};
-    const kubeadm::StaticPod pod = QUORATE_TRY(kubeadm::read_static_pod(kubeadm::kept_manifest));
+Result<void> PodHandover::check_way_back(const agent::OwnersEtcd& etcd, Version written) const {
+    if (!unit_.has_drop_in() || servers::is_marked_as_removed(layout_)) return {};
+    const auto& file =
+        present(kubeadm::etcd_manifest) ? kubeadm::etcd_manifest : kubeadm::kept_manifest;
+    const kubeadm::StaticPod pod = QUORATE_TRY(kubeadm::read_static_pod(file));
+    if (!pod.obstacle.empty()) return refused(pod.obstacle, file);
+    std::vector<std::pair<std::string, std::string>> differing;
+    const std::vector<std::string>& command = etcd.start().command;
+    std::ranges::set_symmetric_difference(agent::options_in({command.begin() + 1, command.end()}),
+                                          pod.options(), std::back_inserter(differing));
+    for (const auto& [name, value] : differing)
+        if (!name.starts_with("initial-cluster"))
+            return refused("differs from " + unit_.name() + " in --" + name +
+                               "; give it the flags of that unit, and a volume for each new path",
+                           file);
     const Version named = pod.image_version();
     const Version image =
         named != Version{} ? named : QUORATE_TRY(process::find_etcd(kubeadm::etcd_program)).version;
@@ -38,7 +50,7 @@ Result<void> PodHandover::check_image_reads(Version written) const {
         "has the image " + pod.image + ", and the cluster runs etcd " + minor_text(written) +
             " now; put a tag of that release there. If kubeadm's own etcd is older, also set that "
             "tag as etcd.local.imageTag in kubeadm-config afterwards",
-        kubeadm::kept_manifest);
+        file);
 }
 
 StaticPodFacts PodHandover::observe(const UnitState& unit, bool is_last_agent) {
@@ -86,13 +98,15 @@ void PodHandover::kill_etcd() const {
 
 std::string PodHandover::outcome_of_undo(const std::string& member,
                                          const ServerAdoptionFacts& facts) const {
-    if (!present(kubeadm::etcd_manifest))
-        return "this node runs no etcd now: " + member +
-               " was removed or has lost its data, and its pod "
-               "could found a second cluster. Its manifest is " +
-               kubeadm::former_manifest.string() + "; see docs/servers/kubeadm.md";
-    return "the kubelet starts " + member + " in its static pod again" +
-           (facts.own_serves ? "" : ", and it does not serve; see journalctl --unit kubelet") +
+    const std::string here =
+        present(kubeadm::etcd_manifest)
+            ? "the kubelet starts " + member + " in its static pod again" +
+                  (facts.own_serves ? "" : ", and it does not serve; see journalctl --unit kubelet")
+            : "this node runs no etcd now: " + member +
+                  " was removed or has lost its data, and its pod "
+                  "could found a second cluster. Its manifest is " +
+                  kubeadm::former_manifest.string();
+    return here +
            (is_local_again_ ? "; kubeadm-config says that etcd is local"
             : facts.pod->is_last_agent || facts.is_forced
                 ? "; kubeadm-config is unchanged. While it says that etcd is external, kubeadm "

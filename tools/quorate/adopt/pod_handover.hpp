@@ -11,8 +11,9 @@ class PodHandover {
     PodHandover(const EtcdUnit& unit, const machine::Layout& layout)
         : unit_(unit), layout_(layout) {}
 
-    // Refused: the pod's etcd is older than the cluster version in the member's data.
-    Result<void> check_image_reads(Version written) const;
+    // Refused: the pod has other flags than the unit, perhaps another data directory, or its etcd
+    // is older than `written`, the cluster version in the member's data.
+    Result<void> check_way_back(const agent::OwnersEtcd& etcd, Version written) const;
 
     void begin() { is_declared_ = false; }  // for each goal
     StaticPodFacts observe(const UnitState& unit, bool is_last_agent);

@@ -2,6 +2,9 @@
 
 #include "adapters/base/files.hpp"
 #include "adapters/kubeadm/paths.hpp"
+#include "adapters/process/etcd_binary.hpp"
+#include "adapters/seed/private_etcd.hpp"
+#include "core/rules/etcd_versions.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/systemd/service.hpp"
 
@@ -58,38 +61,42 @@ Result<void> copy_program(const std::filesystem::path& from, const std::filesyst
     return move_durably(next, to);
 }
 
-// The kubelet runs every file there, also a copy that an editor or a person has left.
-Result<void> check_has_one_manifest(const kubeadm::StaticPod& pod) {
-    for (const std::string& name : QUORATE_TRY(names_in(kubeadm::manifests))) {
-        const std::filesystem::path file = kubeadm::manifests / name;
-        if (file == kubeadm::etcd_manifest || name.starts_with('.')) continue;
-        if (const auto other = kubeadm::read_static_pod(file);
-            other && other->options()["name"] == pod.options()["name"])
-            return refused(
-                "is a second manifest of this member, which the kubelet would go on "
-                "running; move it out of that directory",
-                file);
-    }
-    return {};
+// Not every image has the tool that a restore needs. Then that of the bundled release serves.
+Result<std::filesystem::path> restore_tool_for(const std::filesystem::path& program) {
+    const process::EtcdBinary etcd = QUORATE_TRY(process::find_etcd(program));
+    if (auto own = agent::restore_tool(etcd.path, etcd.version)) return own;
+    if (const auto bundled = process::find_etcd(minor_text(etcd.version)))
+        return agent::restore_tool(bundled->path, bundled->version);
+    return refused(
+        "has no etcdutl, which a restore needs; install a package of Quorate that has etcd " +
+            minor_text(etcd.version),
+        "the image of etcd");
 }
 
 }  // namespace
 
 std::optional<pid_t> pod_etcd_pid() {
-    const auto pod = kubeadm::read_static_pod(
-        present(kubeadm::etcd_manifest) ? kubeadm::etcd_manifest : kubeadm::kept_manifest);
-    return pod ? kubeadm::process_of(*pod) : std::nullopt;
+    for (const auto& file :
+         {kubeadm::etcd_manifest, kubeadm::kept_manifest, kubeadm::former_manifest})
+        if (const auto pod = kubeadm::read_static_pod(file))
+            if (const auto pid = kubeadm::process_of(*pod)) return pid;
+    return std::nullopt;
 }
 
 Result<agent::OwnersStart> start_of_pod() {
     const kubeadm::StaticPod pod = QUORATE_TRY(kubeadm::read_static_pod(kubeadm::etcd_manifest));
     if (!pod.obstacle.empty()) return refused(pod.obstacle, kubeadm::etcd_manifest);
-    QUORATE_TRY(check_has_one_manifest(pod));
-    if (const std::string file = pod.options()["cert-file"];
-        without_links(file) != without_links(kubeadm::etcd_pki / "server.crt"))
+    if (const auto second = kubeadm::second_manifest(kubeadm::etcd_manifest))
         return refused(
-            "has --cert-file=" + file + ", and Quorate renews only the certificates in " +
-                kubeadm::pki_directory.string() + "; make that a link to kubeadm's certificatesDir",
+            "is a second manifest of this member, which the kubelet would go on running; move it "
+            "out of that directory",
+            *second);
+    if (const std::string file = pod.options()["cert-file"];
+        file != kubeadm::etcd_pki / "server.crt")
+        return refused(
+            "has --cert-file=" + file +
+                ", and only kubeadm's own layout is adopted: an installer such as Kubespray would "
+                "write the manifest again; it can still be checked: sudo quorate check",
             kubeadm::etcd_manifest);
     if (!on_one_mount(kubeadm::manifests, present(system_config_dir) ? system_config_dir : "/etc"))
         return refused(std::string("is on another mount than ") + system_config_dir +
@@ -103,6 +110,7 @@ Result<agent::OwnersStart> start_of_pod() {
             kubeadm::etcd_manifest);
     agent::OwnersStart start{pod_unit_name, pod.command, pod.environment, "/"};
     start.command.front() = QUORATE_TRY(kubeadm::program_of(*pid));
+    QUORATE_TRY(restore_tool_for(start.command.front()));
     return start;
 }
 
@@ -122,10 +130,8 @@ Result<void> write_pod_unit(const agent::OwnersStart& start) {
     QUORATE_TRY(make_directory(kubeadm::kept_directory));
     QUORATE_TRY(make_directory(programs));
     QUORATE_TRY(copy_program(etcd, kubeadm::etcd_program));
-    // A restore needs one of the two, and the images have not always had both.
-    for (const char* tool : {"etcdutl", "etcdctl"})
-        if (present(etcd.parent_path() / tool))
-            QUORATE_TRY(copy_program(etcd.parent_path() / tool, programs / tool));
+    const std::filesystem::path tool = QUORATE_TRY(restore_tool_for(etcd));
+    QUORATE_TRY(copy_program(tool, programs / tool.filename()));
     return write_unit_file(pod_unit_file(), pod_unit_text(start));
 }
 
@@ -139,7 +145,10 @@ Result<void> remove_pod_unit() {
     QUORATE_TRY(remove_tree(drop_ins / drop_in_name));
     std::error_code not_empty;
     std::filesystem::remove(drop_ins, not_empty);
-    QUORATE_TRY(run_tool({"systemctl", "daemon-reload"}));
+    return run_tool({"systemctl", "daemon-reload"});
+}
+
+Result<void> forget_pod_unit() {
     QUORATE_TRY(remove_tree(kubeadm::etcd_program.parent_path()));
     if (present(kubeadm::kept_manifest))
         QUORATE_TRY(move_durably(kubeadm::kept_manifest, kubeadm::former_manifest));
@@ -154,7 +163,9 @@ Result<void> move_manifest_for(Manager manager) {
     // systemctl does not sync the link by which a boot starts the unit.
     QUORATE_TRY(run_tool({"systemctl", "--quiet", "enable", pod_unit_name}));
     QUORATE_TRY(sync(std::filesystem::path(unit_directory) / "multi-user.target.wants"));
-    return move_durably(kubeadm::etcd_manifest, kubeadm::kept_manifest);
+    return move_durably(kubeadm::etcd_manifest, present(kubeadm::kept_manifest)
+                                                    ? kubeadm::former_manifest
+                                                    : kubeadm::kept_manifest);
 }
 
 }  // namespace quorate::cli

@@ -16,12 +16,14 @@ std::optional<pid_t> pod_etcd_pid();
 // How the pod runs etcd now. Refused: it does not run, or a unit could not run it in the same way.
 Result<agent::OwnersStart> start_of_pod();
 
-// Copies that etcd and the tools beside it, and writes a unit with its arguments and variables.
+// Copies that etcd and its tool for restores, and writes a unit with its arguments and variables.
 Result<void> write_pod_unit(const agent::OwnersStart& start);
 std::string pod_unit_text(const agent::OwnersStart& start);
-// With its drop-in and programs. It stops no process. A manifest that was not put back is kept as
-// kubeadm::former_manifest.
+// With its drop-in. It stops no process.
 Result<void> remove_pod_unit();
+// Removes all else, after which no command knows of the unit. A manifest that was not put back is
+// kept as kubeadm::former_manifest.
+Result<void> forget_pod_unit();
 
 // Takes the manifest from the kubelet, or gives it back.
 Result<void> move_manifest_for(Manager manager);

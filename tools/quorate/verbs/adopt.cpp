@@ -11,6 +11,7 @@
 #include "adapters/base/password_file.hpp"
 #include "adapters/base/wording.hpp"
 #include "adapters/kubeadm/node.hpp"
+#include "adapters/kubeadm/paths.hpp"
 #include "adapters/machine/file_lock.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/adopt/member_adoption.hpp"
@@ -123,7 +124,8 @@ Result<AdoptionRequest> request_to_apply(const AdoptArguments& arguments, const 
 }
 
 Result<AdoptionRequest> request_to_undo(const AdoptArguments& arguments, const EtcdUnit& unit) {
-    if (!unit.has_drop_in() && !present(directory_for_root(arguments.dir).adopted_members()))
+    if (!unit.has_drop_in() && !present(kubeadm::kept_directory) &&
+        !present(directory_for_root(arguments.dir).adopted_members()))
         return refused(
             "is not adopted, so there is nothing to undo; if quorate server list has it on another "
             "machine, repeat the quorate adopt apply that was interrupted, and undo that",
@@ -203,6 +205,7 @@ Result<void> run_verb(const AdoptArguments& arguments) {
         return served;
     QUORATE_TRY(remove_pod_unit());
     QUORATE_TRY(servers::unmark(layout));
+    QUORATE_TRY(forget_pod_unit());
     return forget_service();
 }
 

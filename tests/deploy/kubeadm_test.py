@@ -1,0 +1,263 @@
+#!/usr/bin/env python3
+"""docs/servers/kubeadm.md, on the nodes of kubeadm_nodes.py.
+
+usage: kubeadm_test.py ROOT QUORATE
+
+QUORATE_ADOPTIONS is the number of commands that are killed, each fourth by a power cut; the default is 8.
+QUORATE_RENEWAL_MINUTES is how long a client writes with certificates of two minutes; the default is 3.
+"""
+
+import datetime
+import os
+import random
+import re
+import shutil
+import sys
+import time
+
+import systemd_test
+from image_test import built_etcd
+from kubeadm_nodes import MANIFEST, NEW, PAGE, PKI, WithKubeadm, make_programs_and_images, printed_command
+from owners_etcd import etcd_of
+from systemd_test import commands_in, plan_id_in, until
+
+KEPT_MANIFEST = "/etc/quorate/kubeadm/etcd.yaml"
+CERTIFICATES = ("etcd/server", "etcd/peer", "etcd/healthcheck-client", "apiserver-etcd-client")
+OPENSSL_CA = """[ca]
+default_ca = etcd
+[etcd]
+database = /root/index
+new_certs_dir = /root
+rand_serial = yes
+default_md = sha256
+unique_subject = no
+copy_extensions = copy
+policy = names
+[names]
+commonName = supplied
+"""
+
+
+class Adopted(WithKubeadm):
+    def etcd_pids(self):
+        return [node.must("pgrep --exact etcd") for node in self.nodes]
+
+    def upgrade_kubernetes(self):
+        for node in self.nodes:
+            node.install_kubernetes(NEW)
+            node.must(f"kubeadm upgrade apply v{NEW} --force --skip-phases preflight,addon" if node is self.a
+                      else "kubeadm upgrade node --skip-phases preflight,addon")
+            node.await_api_server()
+            self.assertIn("v" + NEW, node.kubectl("get --raw /version").stdout)
+
+    def assert_refused(self, node, command, words):
+        done = node.attempt(command)
+        self.assertEqual((done.returncode, done.stderr.count("\n")), (5, 1), done.stdout + done.stderr)
+        self.assertIn(words, done.stderr)
+
+    def assert_is_given_back(self, node):
+        self.assertTrue(node.file(MANIFEST).exists())
+        node.must("test -z \"$(ls -d /etc/quorate /opt/quorate-etcd /etc/systemd/system/etcd* 2>/dev/null)\"")
+
+    def kill_and_repeat(self, node, command, cuts_power):
+        moment = random.uniform(0.05, 3)
+        print(f"\n  {node.name}: {command.split()[2]} ends after {moment:.2f} s; power cut: {cuts_power}", flush=True)
+        first = node.attempt(f"timeout --signal KILL {moment:.2f} {command}")
+        if cuts_power:
+            node.cut_power()
+            node.boot()
+            until("the member, without a command", node.etcd_header)
+            self.a.await_api_server()
+        if first.returncode != 0 and "nothing to undo" not in (second := node.attempt(command)).stderr:
+            self.assertEqual(second.returncode, 0, first.stdout + first.stderr + second.stdout + second.stderr)
+
+    def adopt_and_undo_with_kills(self, node):
+        for number in range(0, int(os.environ.get("QUORATE_ADOPTIONS", 8)), 2):
+            self.a.await_api_server()
+            apply = f"quorate adopt apply --approve {plan_id_in(node.must('quorate adopt plan'))}"
+            if node is not self.a:
+                apply += " " + re.search(r"--token \S+", self.a.must("quorate token create")).group()
+            self.kill_and_repeat(node, apply, cuts_power=number % 8 == 0)
+            self.assertFalse(node.file(MANIFEST).exists())
+            self.assertIn("external:", self.cluster_configuration())
+            self.kill_and_repeat(node, "quorate adopt undo", cuts_power=number % 8 == 4)
+            self.assert_is_given_back(node)
+            self.assertEqual("external:" in self.cluster_configuration(), node is not self.a)
+        self.assert_nothing_lost()
+
+
+class OneNode(Adopted):
+    names = "a"
+
+    def test_is_adopted_and_given_back_as_it_was(self):
+        state = lambda: (self.cluster_configuration(), self.a.file(MANIFEST).read_text(), self.a.api_server_pid())
+        before = state()
+        self.adopt()
+        self.assertIn("REMARK=100% 'a' \"b\" $c\0", self.a.must("cat /proc/$(pgrep --exact etcd)/environ"))
+        self.a.must(f"cp {KEPT_MANIFEST} /root; sed -i s,/var/lib/etcd,/srv/other, {KEPT_MANIFEST}")
+        self.assert_refused(self.a, "quorate adopt undo", "--data-dir")
+        self.a.must(f"cp /root/etcd.yaml {KEPT_MANIFEST}")
+        self.undo()
+        self.assertEqual(state(), before)
+        self.assert_is_given_back(self.a)
+        self.assert_nothing_lost()
+
+    def test_is_adopted_while_the_kubelet_is_down_and_again_when_the_manifest_is_back(self):
+        self.a.must("systemctl stop kubelet")
+        self.adopt()
+        etcd = self.a.pid_of("etcd")
+        self.a.must("systemctl start kubelet; kubeadm init phase upload-config kubeadm --config /root/kubeadm.yaml;"
+                    "kubeadm init phase etcd local --config /root/kubeadm.yaml")
+        until("the file in the status", lambda: MANIFEST in self.a.attempt("quorate status 2>&1").stdout)
+        self.a.must(*commands_in(PAGE, "## The manifest is back"))
+        self.a.must(f"cp {KEPT_MANIFEST} {MANIFEST}.bak")
+        until("the copy in the status", lambda: "yaml.bak" in self.a.attempt("quorate status 2>&1").stdout)
+        self.a.must(f"rm {MANIFEST}.bak")
+        self.await_healthy()
+        self.assertEqual(self.a.pid_of("etcd"), etcd)
+        self.assertIn("external:", self.cluster_configuration())
+        self.assert_nothing_lost()
+
+    def test_refuses_what_it_cannot_take_over(self):
+        a = self.a
+        apply = printed_command(a.must("quorate adopt plan"))
+        a.must("systemctl stop kubelet; cp -a /etc/kubernetes /root/kept")
+        for change, words in (
+                (f"sed -i 's/^  hostNetwork/  - name: second\\n&/' {MANIFEST}", "second container"),
+                (f"sed -i 's| path: /var/lib/etcd| path: /srv/etcd|' {MANIFEST}", "not its path"),
+                (f"sed -i 's/^  securityContext:/&\\n    runAsUser: 7/' {MANIFEST}", "rootless"),
+                (f"cp {MANIFEST} {MANIFEST}.bak", "second manifest"),
+                ("sed -i 's|etcd-servers=|&https://b:2379,|' /etc/kubernetes/manifests/*", "its own node"),
+                ("rm /etc/kubernetes/admin.conf", "admin.conf: is missing"),
+                ("sed -i s/6443/6444/ /etc/kubernetes/admin.conf", "bring an API server back"),
+                ("cp /etc/systemd/system/kubelet.service /etc/systemd/system/etcd.service", "etcd.service: exists")):
+            with self.subTest(words):
+                a.must(change)
+                self.assert_refused(a, apply, words)
+            a.must(f"rm -f {MANIFEST}.bak /etc/systemd/system/etcd.service; systemctl daemon-reload;"
+                   "cp -a /root/kept/manifests /root/kept/admin.conf /etc/kubernetes")
+        a.must("sed -i 's/a:6443/a:06443/' /root/kubeadm.yaml;"
+               "kubeadm init phase upload-config kubeadm --config /root/kubeadm.yaml")
+        self.assert_refused(a, apply, "kubeadm-config")
+        a.kubectl("annotate node a cluster.x-k8s.io/cluster-name=one")
+        self.assert_refused(a, apply, "Cluster API")
+        self.assert_is_given_back(a)
+        self.assertNotIn("external:", self.cluster_configuration())
+
+    def test_goes_on_after_kills_and_power_cuts(self):
+        self.adopt_and_undo_with_kills(self.a)
+
+    def test_renews_short_certificates_and_only_stops_after_a_reset(self):
+        self.adopt()
+        self.a.write("/root/ca.conf", OPENSSL_CA)
+        end = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(minutes=2)
+        for name in CERTIFICATES:
+            self.a.must(f"cd {PKI}; touch /root/index; openssl x509 -x509toreq -copy_extensions copy -in {name}.crt "
+                        f"-key {name}.key -out /root/csr; openssl ca -batch -notext -config /root/ca.conf -in /root/csr "
+                        f"-cert etcd/ca.crt -keyfile etcd/ca.key -enddate {end:%y%m%d%H%M%SZ} -out new; mv new {name}.crt")
+        self.client.await_write()
+        self.client.failures.clear()
+        time.sleep(60 * int(os.environ.get("QUORATE_RENEWAL_MINUTES", 3)))  # the certificates must age
+        self.assertEqual(self.client.failures, [])
+        for name in CERTIFICATES:
+            self.a.must(f"cd {PKI}; openssl verify -CAfile etcd/ca.crt {name}.crt")
+        self.a.must("systemctl restart etcd")  # only a new connection checks certificates
+        self.await_healthy()
+        self.assert_nothing_lost()
+        self.a.must("kubeadm reset --force")
+        until("the end of the unit", lambda: not self.a.file("/etc/quorate/data").is_symlink())
+        self.a.must("kubeadm init --config /root/kubeadm.yaml")
+
+
+class ThreeNodes(Adopted):
+    def lose_data_of_each(self):
+        for node in self.nodes:
+            former = until("a quorum", node.etcd_header)["member_id"]
+            node.must("rm -r /var/lib/etcd/member")
+            until("a new member", lambda: node.etcd_header().get("member_id", former) != former)
+            self.assertEqual(node.etcd_header()["cluster_id"], self.cluster_id)
+            self.await_healthy()
+
+    def test_heal_through_upgrades_and_go_back_to_kubeadm(self):
+        api_servers = [node.api_server_pid() for node in self.nodes]
+        self.adopt()
+        self.assertEqual([node.api_server_pid() for node in self.nodes], api_servers)
+        self.assertEqual(self.client.lists, 1)
+        self.lose_data_of_each()
+
+        etcds = self.etcd_pids()
+        self.upgrade_kubernetes()
+        for node in self.nodes:
+            node.must("kubeadm certs renew all")
+        self.assertEqual(self.etcd_pids(), etcds)
+        self.lose_data_of_each()
+
+        newer = etcd_of("3.6")
+        for node in self.nodes:
+            shutil.copytree(newer.parent, node.file("/opt/newer"))
+        self.a.must("quorate upgrade --etcd /opt/newer/etcd")
+        self.assert_refused(self.a, "quorate adopt undo", "imageTag")
+        retag = f"sed 's/{etcd_of('3.5').parent.name}-0/{newer.parent.name}-0/'"
+        for node in self.nodes:
+            node.must(f"{retag} -i {KEPT_MANIFEST}")
+        self.undo()
+        self.a.must("export KUBECONFIG=/etc/kubernetes/admin.conf; kubectl --namespace kube-system get configmap "
+                    f"kubeadm-config --output yaml | {retag} | kubectl replace --filename -")
+        self.upgrade_kubernetes()
+        self.assert_nothing_lost()
+
+    def add(self, node):
+        node.must(printed_command(self.a.must(*commands_in(PAGE, "## Add a node"))))
+        self.join(node)
+        self.nodes.append(node)
+        self.await_healthy()
+
+    def test_take_a_node_let_it_be_reset_and_replace_one_that_is_off(self):
+        self.adopt()
+        d = self.new_node("d")
+        self.add(d)
+        d.must("kubeadm reset --force")
+        self.nodes.remove(d)
+        self.await_healthy()
+        until("the end of its unit", lambda: not d.file("/etc/quorate/data").is_symlink())
+        self.a.kubectl("delete node d")
+        self.nodes.pop().cut_power()
+        self.a.must("quorate server remove c")
+        self.add(d)
+        self.undo()
+        self.assertNotIn("external:", self.cluster_configuration())
+        self.assert_nothing_lost()
+
+    def test_show_a_restored_namespace_on_each_api_server_twice(self):
+        self.adopt()
+        self.client.stop_writing()
+        self.assertEqual(self.a.kubectl("create namespace shop").returncode, 0)
+        self.a.must("quorate backup create file:///srv/backup")
+        for _ in range(2):
+            api_servers = [node.api_server_pid() for node in self.nodes]
+            self.a.kubectl("delete namespace shop --wait=false")
+            until("the deletion", lambda: "NotFound" in self.a.kubectl("get namespace shop").stderr)
+            self.a.must("quorate restore apply --approve " + plan_id_in(self.a.must("quorate restore plan file:///srv/backup")))
+            for node, former in zip(self.nodes, api_servers):
+                until("a new API server", lambda: node.attempt("pgrep --exact kube-apiserver").stdout not in ("", former))
+                node.await_api_server()
+                self.assertIn('"shop"', node.kubectl("get --raw /api/v1/namespaces?resourceVersion=0").stdout)
+            self.await_healthy()
+        self.cluster_id = self.a.etcd_header()["cluster_id"]
+        earlier = self.client.acknowledged
+        self.start_client(self.a)
+        self.client.acknowledged |= earlier
+        self.assert_nothing_lost()
+
+    def test_go_on_after_kills_and_power_cuts(self):
+        self.a.must(printed_command(self.a.must("quorate adopt plan")))
+        self.adopt_and_undo_with_kills(self.nodes[1])
+
+
+if __name__ == "__main__":
+    if not all((shutil.which("micromamba"), shutil.which("containerd"), built_etcd("3.5"), built_etcd("3.6"))):
+        print("needs micromamba, tools/setup --kube and tools/etcd-versions ci")
+        sys.exit(77)
+    if os.getpid() != 1:
+        make_programs_and_images()
+    systemd_test.main()
