@@ -1,6 +1,8 @@
 #include "adapters/agent/etcd_command.hpp"
 
+#include <algorithm>
 #include <cstdlib>
+#include <cstring>
 
 #include "adapters/base/files.hpp"
 #include "adapters/config/etcd_arguments.hpp"
@@ -18,6 +20,19 @@ std::vector<std::string> etcd_environment() {
     return environment;
 }
 
+// The owner's exceptions stay if a proxy for TLS needs them.
+void forbid_plain_http(std::vector<std::string>& environment) {
+    const auto sets = [](const char* name) {
+        return [name](const std::string& variable) {
+            return ::strncasecmp(variable.c_str(), name, std::strlen(name)) == 0;
+        };
+    };
+    if (std::ranges::none_of(environment, sets("HTTPS_PROXY=")))
+        std::erase_if(environment, sets("NO_PROXY="));
+    std::erase_if(environment, sets("HTTP_PROXY="));
+    environment.emplace_back(no_plain_http);
+}
+
 }  // namespace
 
 Result<process::Spec> etcd_command(const AgentConfig& config, const Settings& settings,
@@ -27,7 +42,7 @@ Result<process::Spec> etcd_command(const AgentConfig& config, const Settings& se
     if (!config.adopted) {
         spec.arguments = etcd_arguments(config, settings, start);
         spec.environment = etcd_environment();
-        if (config.tls) spec.environment.emplace_back(no_plain_http);
+        if (config.tls) forbid_plain_http(spec.environment);
         return spec;
     }
     const std::filesystem::path& copy = config.paths.etcd_config;
@@ -37,6 +52,7 @@ Result<process::Spec> etcd_command(const AgentConfig& config, const Settings& se
         QUORATE_TRY(replace_file(copy, launch.config_text));
     spec.arguments = std::move(launch.arguments);
     spec.environment = std::move(launch.environment);
+    if (config.adopted->peers_need_tls()) forbid_plain_http(spec.environment);
     return spec;
 }
 

@@ -309,6 +309,21 @@ Result<void> OwnersEtcd::check_options() const {
     return {};
 }
 
+bool OwnersEtcd::peers_need_tls() const {
+    return keys_.peer && option("listen-peer-urls", "http://").find("http://") == std::string::npos;
+}
+
+Result<void> OwnersEtcd::check_has_tls(const ReplicaAddress& member) const {
+    for (const auto& [url, needs_tls] : {std::pair(member.client_url, keys_.client.has_value()),
+                                         {member.peer_url, peers_need_tls()}})
+        if (needs_tls && !url.starts_with("https://"))
+            return refused(
+                "has " + url +
+                    ", where this member has TLS; give all members TLS on the same ports",
+                "member " + member.name);
+    return {};
+}
+
 Result<OwnersEtcd::Launch> OwnersEtcd::launch(EtcdOptions changes,
                                               const std::filesystem::path& config_copy) const {
     if (changes.contains("log-outputs") || !option("log-outputs").empty())

@@ -77,6 +77,11 @@ class OwnersEtcd {
     // Refused: etcd must not run with these options, or Quorate cannot run it with them.
     Result<void> check_options() const;
 
+    bool peers_need_tls() const;
+    // Refused: it lacks TLS on a port on which this etcd has it. It would be sent data or
+    // passwords.
+    Result<void> check_has_tls(const ReplicaAddress& member) const;
+
     struct Launch {
         std::vector<std::string> arguments;
         std::vector<std::string> environment;

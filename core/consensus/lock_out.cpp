@@ -51,6 +51,13 @@ std::optional<Refused> lock_out(const LockOut& change, SharedState& state) {
                            "server " + server.name +
                                " is still being removed, and would get the "
                                "new secrets; name it in this command, or wait"};
+    for (const Ordinal replica : next.desired.ordinals())
+        if (!next.servers.contains(replica))
+            return Refused{
+                Refusal::precondition,
+                "replica " + std::to_string(replica.value) +
+                    " has no server, and the restarts would wait for it; if none is joining, "
+                    "the untrusted machine has changed the list: restore on new machines"};
     next.admissions += admissions_skipped(change.random);
     next.files = change.files.files;
     // A request to join may wait in a queue with a revision that a thief has chosen.
@@ -80,9 +87,9 @@ bool needs_other_votes(const KeyList& staying, const Proposal& accepted) {
     return lacks_majority(accepted.acceptors) || lacks_majority(accepted.former);
 }
 
-std::optional<Refused> check_votes_follow_list(const KeyList& staying, const Proposal& accepted) {
-    if (2 * staying.keys.size() <= accepted.state.servers.size() ||
-        !needs_other_votes(staying, accepted))
+std::optional<Refused> check_votes_follow_list(const LockOut& change, const KeyList& staying,
+                                               const Proposal& accepted) {
+    if (staying.keys.size() <= change.untrusted.size() || !needs_other_votes(staying, accepted))
         return std::nullopt;
     return Refused{
         Refusal::precondition,

@@ -30,9 +30,10 @@ KeyList keys_that_stay(const LockOut& change, const Acceptor& own);
 // Whether the acceptors that stay are no majority, as when one of two servers is locked out.
 bool needs_other_votes(const KeyList& staying, const Proposal& accepted);
 
-// Refuses if they are no majority although their servers are. A thief would arrange that, since it
-// is trusted for as long as its vote is needed.
-std::optional<Refused> check_votes_follow_list(const KeyList& staying, const Proposal& accepted);
+// Refuses if they are no majority although more servers stay than the person has named. A thief
+// would arrange that with servers that do not exist, since it is trusted while its vote is needed.
+std::optional<Refused> check_votes_follow_list(const LockOut& change, const KeyList& staying,
+                                               const Proposal& accepted);
 
 // The refusal of a lock-out for which a server that stays is not among `answering`, or has not
 // yet taken the place of the acceptor on its former disk.

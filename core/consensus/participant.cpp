@@ -108,7 +108,7 @@ Ready Participant::receive(Ordinal from, const Message& message, Instant now) {
         accepted_at_ = now_;
         answer(from);
     } else if (const auto* reply = std::get_if<Answer>(&message)) {
-        count(reply->acceptor);
+        if (reply->acceptor.name.replica == from) count(reply->acceptor);
     } else if (const auto* chosen = std::get_if<Chosen>(&message)) {
         learn(chosen->proposal);
         if (acceptor_.promised <= chosen->proposal.rank.ballot) other_round_until_ = now_;
@@ -264,7 +264,8 @@ std::optional<Refused> Participant::check_lock_out_may_begin() const {
     SharedState tried = acceptor_.accepted->state;
     if (auto refusal = lock_out(*change, tried)) return refusal;
     const KeyList staying = keys_that_stay(*change, acceptor_);
-    if (auto refusal = check_votes_follow_list(staying, *acceptor_.accepted)) return refusal;
+    if (auto refusal = check_votes_follow_list(*change, staying, *acceptor_.accepted))
+        return refusal;
     return check_all_answer(staying, acceptors_in_reach(), *acceptor_.accepted);
 }
 

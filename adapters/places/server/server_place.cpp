@@ -93,6 +93,7 @@ Result<void> use_adopted_addresses(const machine::Layout& layout, const LocalSer
     const agent::EtcdKeys& keys = config.adopted->keys();
     network.agents.clear();
     for (const ReplicaAddress& member : network.members) {
+        QUORATE_TRY(config.adopted->check_has_tls(member));
         QUORATE_TRY(
             etcd::Client::create({member.client_url, member.peer_url}, keys.client, keys.peer));
         network.agents.push_back(peer::Address{QUORATE_TRY(etcd::parse_url(member.peer_url)).host,

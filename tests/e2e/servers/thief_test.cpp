@@ -296,6 +296,7 @@ TEST_F(LongRobbedServers, NameALockOutThatWasCancelledUntilItIsRepeated) {
     command.start(at('a').here({quorate_binary(), "lock-out", "--secrets", "--dir", at('a').dir()}),
                   dir() / "command.log");
     await("the lock-out to begin", [&] { return secrets_of(at('b')) != before; });
+    expect_one_line(at('b').quorate({"lock-out", "--secrets"}), 5, {"not begun on this server"});
     at('b').must({"abort"});
     EXPECT_NE(command.await_exit(), 0);
     await("the problem", [&] {

@@ -232,6 +232,8 @@ Result<AdoptionPlan> plan_adoption(const EtcdUnit& unit, const agent::OwnersAcce
 
     for (const checkup::Member& member : members)
         plan.members.push_back({member.listed.name, member.listed.peer_urls[0], member.client_url});
+    for (const ReplicaAddress& member : plan.members)
+        QUORATE_TRY(plan.etcd.check_has_tls(member));
     plan.token = checkup::adoption_token(plan.cluster);
     if (unit.replaces_pod()) {
         const kubeadm::ClusterConfiguration configuration = QUORATE_TRY(plan_external_etcd());

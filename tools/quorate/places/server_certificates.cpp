@@ -57,6 +57,7 @@ class CaDirectory final : public CaStore {
         if (!view.is_confirmed || !view.missing.empty())
             return refusal("no majority of the servers answers; see " + remote_.command("status"));
         const auto untrusted = QUORATE_TRY(ids_of(names, view));
+        QUORATE_TRY(replace_file(own_lock_out_file(), std::to_string(rollout.id.value)));
         auto begun = servers::begin_lock_out(servers::through_server(layout_), untrusted, rollout);
         if (!begun && begun.error().kind != FailureKind::unknown)
             return refusal(begun.error().what);
@@ -67,6 +68,12 @@ class CaDirectory final : public CaStore {
         note_staying(view, untrusted);
         return from_cluster(std::move(begun));
     }
+    bool is_own_lock_out(OperationId rollout) const override {
+        const std::string noted =
+            read_file(own_lock_out_file()).value_or(std::nullopt).value_or("");
+        const OperationId own{std::strtoull(noted.c_str(), nullptr, 10)};
+        return own != OperationId{} && (rollout == own || rollout == pki::second_rollout_of(own));
+    }
     std::string left_after_lock_out() const override {
         note_staying(servers::ask_view(layout_).value_or(consensus::ServerView()), {});
         std::string text = "- These servers get the new secrets:";
@@ -74,7 +81,10 @@ class CaDirectory final : public CaStore {
             text += " " + server + (which == staying_.rbegin()->first ? "." : ",");
         text +=
             " If one is not yours, lock it out next, also if it has left again.\n- Check that " +
-            remote_.command("set") + " shows your settings.\n" + check_of_backup();
+            remote_.command("set") + " shows your settings.\n" + check_of_backup() +
+            "- A thief that has already acted as one of these servers can outlast a lock-out. If "
+            "one may have "
+            "reached them, restore on new machines; see docs/security.md.\n";
         if (present(layout_.adopted_members()))
             text +=
                 "- etcd has your own certificates, which Quorate does not change. Until you "
@@ -96,6 +106,8 @@ class CaDirectory final : public CaStore {
     }
 
   private:
+    std::filesystem::path own_lock_out_file() const { return layout_.cluster() / "lock-out"; }
+
     // A thief may have written this text, with codes that hide it on a terminal.
     static std::string shown_safely(std::string text) {
         std::ranges::replace_if(

@@ -45,6 +45,9 @@ class CaStore {
     // Locks these servers out, and has the agents begin this rollout. A refusal changes nothing.
     virtual Result<void> begin_lock_out(const std::vector<std::string>& servers,
                                         const Operation& rollout) = 0;
+    // begin_lock_out() has asked for this rollout, or for the one before it. Any listed server
+    // could put one into the record that refuses no key.
+    virtual bool is_own_lock_out(OperationId) const { return true; }
     // Lines for people: what they must replace or restart after a lock-out.
     virtual std::string left_after_lock_out() const = 0;
 };

@@ -104,8 +104,14 @@ Result<OperationId> begin_lock_out(Remote& target, CaStore& store,
     const auto last = QUORATE_TRY(last_operation(target));
     const std::string title = title_of_lock_out(servers);
     if (last && last->stage < OperationStage::reverting) {
-        if (is_lock_out(*last) && last->title == title) return last->id;
-        return refuse_beside(target, *last);
+        if (!is_lock_out(*last) || last->title != title) return refuse_beside(target, *last);
+        if (store.is_own_lock_out(last->id)) return last->id;
+        return failure_of(
+            FailureCause::refusal,
+            title +
+                ": is under way, but was not begun on this server; repeat the command where you "
+                "began it. If you did not, a thief has faked it: run " +
+                target.command("abort") + ", and then this again");
     }
     const auto ca = QUORATE_TRY(with_cause(FailureCause::other, store.read()));
     const OperationId id = new_rollout_id(CaRollout::lock_out, ca);

@@ -153,9 +153,15 @@ TEST_F(LockingOut, IsNotProposedOnAPromiseThatAThiefHasGotFirstWithOtherKeys) {
 
 TEST_F(LockingOut, IsRefusedIfAThiefHasGivenItselfMoreVotes) {
     const KeyList staying = keys_that_stay(lock_out_of({ServerId{3}}), {{}, {}, three});
-    EXPECT_FALSE(check_votes_follow_list(staying, three));
-    three.acceptors.push_back({Ordinal{2}, AcceptorId{9}});
-    EXPECT_TRUE(check_votes_follow_list(staying, three));
+    EXPECT_FALSE(check_votes_follow_list(lock_out_of({ServerId{3}}), staying, three));
+    state.servers[Ordinal{3}].is_untrusted = true;
+    three.acceptors.push_back({Ordinal{3}, AcceptorId{9}});
+    EXPECT_TRUE(check_votes_follow_list(lock_out_of({ServerId{3}}), staying, three));
+}
+
+TEST_F(LockingOut, IsRefusedWhileADesiredReplicaHasNoServer) {
+    ++state.desired.replicas;
+    EXPECT_TRUE(lock_out(lock_out_of({ServerId{3}}), state));
 }
 
 TEST_F(LockingOut, AMachineThatShowedTheOldTokenIsNotAdmittedAfterwards) {
