@@ -110,7 +110,7 @@ Result<EtcdBinary> find_etcd(const std::string& named) {
 // exist [v3.6.16 etcdmain/etcd.go startEtcdOrProxyV2].
 Result<std::string> complaint_about(const EtcdBinary& etcd, const std::vector<std::string>& extra) {
     if (extra.empty()) return std::string();
-    std::vector<std::string> words = flags_for(etcd.version);
+    std::vector<std::string> words = log_flags_for(etcd.version);
     words.emplace_back("--data-dir=/dev/null/none");
     words.insert(words.end(), extra.begin(), extra.end());
     const auto output = QUORATE_TRY(output_of(etcd.path, std::move(words)));
@@ -118,7 +118,10 @@ Result<std::string> complaint_about(const EtcdBinary& etcd, const std::vector<st
 }
 
 Result<void> try_arguments(const EtcdBinary& etcd, const std::vector<std::string>& extra) {
-    const std::string complaint = QUORATE_TRY(complaint_about(etcd, extra));
+    if (extra.empty()) return {};
+    std::vector<std::string> all = flags_for(etcd.version);
+    all.insert(all.end(), extra.begin(), extra.end());
+    const std::string complaint = QUORATE_TRY(complaint_about(etcd, all));
     if (complaint.empty()) return {};
     return refused("etcd " + to_text(etcd.version) + " rejects these arguments: " + complaint +
                        "; correct the setting",

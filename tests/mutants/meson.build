@@ -58,7 +58,7 @@ core_mutated = static_library('core_mutated', core_copies,
   '../../core/rules/waking.cpp',
   '../../core/rules/found_etcd.cpp', '../../core/rules/adoption.cpp',
   '../../core/rules/pod_adoption.cpp', '../../core/rules/membership_repair.cpp', '../../core/rules/former_data.cpp',
-  '../../core/rules/slow_disks.cpp',
+  '../../core/rules/slow_disks.cpp', '../../core/rules/backup/kube_keys.cpp', '../../core/rules/approval.cpp',
   '../../core/rules/recovery_table.cpp',  # last: not in one group with the table of volumes
   include_directories: root, override_options: in_eights, build_by_default: false, dependencies: pure)
 lifecycles_mutated = static_library('lifecycles_mutated', lifecycle_copies, include_directories: root,
