@@ -6,15 +6,20 @@ There is no network for pods, so kubeadm's add-ons and its preflight checks are 
 
 import http.client
 import json
+import os
 import pathlib
 import re
+import shutil
 import ssl
 import subprocess
+import sys
 import tempfile
 import threading
+import time
 import unittest
 
-from image_test import ROOT
+import systemd_test
+from image_test import ROOT, built_etcd
 from owners_etcd import etcd_of
 from release_test import run
 from systemd_test import ADDRESSES, Machine, commands_in, until
@@ -154,7 +159,8 @@ class Node(Machine):
         return self.must("pgrep --exact kube-apiserver")
 
     def etcdctl(self, words):
-        return self.attempt(f"cd {PKI}/etcd; etcdctl --cacert ca.crt --cert peer.crt --key peer.key {words}")
+        return self.attempt(f"cd {PKI}/etcd; etcdctl --endpoints {ADDRESSES[self.name]}:2379 "
+                            f"--cacert ca.crt --cert peer.crt --key peer.key {words}")
 
     def etcd_header(self):
         """Of a linearizable read at this node's member; empty: it does not serve."""
@@ -172,7 +178,7 @@ class Client:
         node.must("sed -n 's/.*client-.*-data: //p' /etc/kubernetes/admin.conf | base64 -d >/root/admin.pem")
         self.tls = ssl.create_default_context(cafile=node.file(PKI + "/ca.crt"))
         self.tls.load_cert_chain(node.file("/root/admin.pem"))
-        self.acknowledged, self.failures, self.seen, self.lists = set(), [], set(), 0
+        self.acknowledged, self.failures, self.seen, self.lists, self.longest_s = set(), [], set(), 0, 0
         self.writes_end, self.ends = threading.Event(), threading.Event()
         self.threads = [threading.Thread(target=work) for work in (self.write, self.follow)]
         for thread in self.threads:
@@ -189,11 +195,13 @@ class Client:
 
     def write(self):
         while not self.writes_end.wait(0.3):
+            began = time.monotonic()
             try:
                 made = json.load(self.request(body={"metadata": {"generateName": "write-"}}))
                 self.acknowledged.add(made["metadata"]["name"])
             except (OSError, http.client.HTTPException) as error:
                 self.failures.append(str(error))
+            self.longest_s = max(self.longest_s, time.monotonic() - began)
 
     def follow(self):
         version = None
@@ -278,6 +286,13 @@ class WithKubeadm(unittest.TestCase):
         for node in self.nodes:
             node.must(*commands_in(PAGE, "## The way back"))
 
+    def lose_data(self, node):
+        former = until("a quorum", node.etcd_header)["member_id"]
+        node.must("rm -r /var/lib/etcd/member")
+        until("a new member", lambda: node.etcd_header().get("member_id", former) != former)
+        self.assertEqual(node.etcd_header()["cluster_id"], self.cluster_id)
+        self.await_healthy()
+
     def await_healthy(self):
         def is_healthy():
             status = self.a.status()
@@ -296,3 +311,12 @@ class WithKubeadm(unittest.TestCase):
             stored = node.etcdctl("get --prefix --keys-only /registry/configmaps/default/").stdout
             self.assertEqual(self.client.acknowledged - set(re.findall(r"write-\w+", stored)), set())
         until("the informer", lambda: self.client.acknowledged <= self.client.seen)
+
+
+def main():
+    if not all((shutil.which("micromamba"), shutil.which("containerd"), built_etcd("3.5"), built_etcd("3.6"))):
+        print("needs micromamba, tools/setup --kube and tools/etcd-versions ci")
+        sys.exit(77)
+    if os.getpid() != 1:
+        make_programs_and_images()
+    systemd_test.main()

@@ -12,12 +12,9 @@ import os
 import random
 import re
 import shutil
-import sys
 import time
 
-import systemd_test
-from image_test import built_etcd
-from kubeadm_nodes import MANIFEST, NEW, PAGE, PKI, WithKubeadm, make_programs_and_images, printed_command
+from kubeadm_nodes import MANIFEST, NEW, PAGE, PKI, WithKubeadm, main, printed_command
 from owners_etcd import etcd_of
 from systemd_test import commands_in, plan_id_in, until
 
@@ -173,11 +170,7 @@ class OneNode(Adopted):
 class ThreeNodes(Adopted):
     def lose_data_of_each(self):
         for node in self.nodes:
-            former = until("a quorum", node.etcd_header)["member_id"]
-            node.must("rm -r /var/lib/etcd/member")
-            until("a new member", lambda: node.etcd_header().get("member_id", former) != former)
-            self.assertEqual(node.etcd_header()["cluster_id"], self.cluster_id)
-            self.await_healthy()
+            self.lose_data(node)
 
     def test_heal_through_upgrades_and_go_back_to_kubeadm(self):
         api_servers = [node.api_server_pid() for node in self.nodes]
@@ -256,9 +249,4 @@ class ThreeNodes(Adopted):
 
 
 if __name__ == "__main__":
-    if not all((shutil.which("micromamba"), shutil.which("containerd"), built_etcd("3.5"), built_etcd("3.6"))):
-        print("needs micromamba, tools/setup --kube and tools/etcd-versions ci")
-        sys.exit(77)
-    if os.getpid() != 1:
-        make_programs_and_images()
-    systemd_test.main()
+    main()

@@ -25,6 +25,14 @@ struct OperatedServers : Servers {
 };
 using LongOperatedServers = OperatedServers;
 
+TEST_F(OperatedServers, GiveAnApiServerOnlyTheMemberOfItsOwnMachine) {
+    form_empty(1);
+    const std::string local = at('a').must({"client", "add", "k3s"});
+    const std::string remote = at('a').must({"client", "add", "k3s", "--to", dir() / "k3s.tar"});
+    EXPECT_NE(local.find("endpoint=https://127.0.0.1:2379 "), std::string::npos) << local;
+    EXPECT_NE(remote.find("endpoint=" + at('a').url(2379)), std::string::npos) << remote;
+}
+
 TEST_F(OperatedServers, ReloadWithoutARestartOfEtcdAndChangeASettingTogether) {
     form(2);
     const pid_t etcd = at('a').etcd_pid();

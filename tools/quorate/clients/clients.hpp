@@ -19,6 +19,7 @@ struct ClientAccess {
     std::filesystem::path directory;
     std::vector<std::string> endpoints;  // https://HOST:PORT
     std::vector<std::string> notes;      // sentences: what else the client needs in this place
+    std::string own_endpoint = {};  // of the member on the client's machine; empty: there is none
 };
 
 class Clients {

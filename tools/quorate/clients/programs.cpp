@@ -14,6 +14,12 @@ std::string endpoint_list(const ClientAccess& access) {
     return list;
 }
 
+// An API server spreads its requests over all endpoints, and one to a silent machine hangs for as
+// long as a lease may take to renew (docs/development/decisions/endpoints-of-api-servers.md).
+std::string api_server_endpoints(const ClientAccess& access) {
+    return access.own_endpoint.empty() ? endpoint_list(access) : access.own_endpoint;
+}
+
 std::string shell_path(const ClientAccess& access, const char* file) {
     return as_word(access.directory / file);
 }
@@ -37,11 +43,12 @@ std::string for_etcdctl(const std::string&, const ClientAccess& access) {
 }
 
 std::string for_kube_apiserver(const std::string&, const ClientAccess& access) {
-    return "kube-apiserver --etcd-servers=" + endpoint_list(access) + file_flags("etcd", access);
+    return "kube-apiserver --etcd-servers=" + api_server_endpoints(access) +
+           file_flags("etcd", access);
 }
 
 std::string for_k3s(const std::string&, const ClientAccess& access) {
-    return "k3s server --datastore-endpoint=" + endpoint_list(access) +
+    return "k3s server --datastore-endpoint=" + api_server_endpoints(access) +
            file_flags("datastore", access);
 }
 

@@ -3,6 +3,8 @@
 
 #include "adapters/base/files.hpp"
 #include "adapters/places/machine/generations.hpp"
+#include "adapters/servers/local_files.hpp"
+#include "adapters/servers/network.hpp"
 #include "adapters/status/merge.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/clients/clients.hpp"
@@ -40,10 +42,15 @@ class ClientDirectories final : public Clients {
         for (const MemberReport& member : status.members)
             if (!member.client_url.empty() && desired_of(status).includes(member.ordinal))
                 access.endpoints.push_back(member.client_url);
-        if (!layout_.is_of_up())
+        if (!layout_.is_of_up()) {
+            const servers::ServerOptions own =
+                QUORATE_TRY(servers::read_local_server(layout_)).options;
+            access.own_endpoint =
+                servers::url_of(own.bind.empty() ? "127.0.0.1" : own.bind, own.port_base);
             access.notes.emplace_back(
                 "These files are on this server only. On each other server that runs the client, "
                 "repeat the command. For any other machine, use --to NAME.tar.");
+        }
         QUORATE_TRY(pki::add_client(layout_.pki(), client, group));
         return access;
     }
