@@ -1,4 +1,7 @@
 #include "adapters/backup/member.hpp"
+
+#include <unistd.h>
+
 #include "adapters/base/files.hpp"
 #include "adapters/base/password_file.hpp"
 #include "adapters/base/url.hpp"
@@ -38,6 +41,13 @@ Result<etcd::Tls> tls_for(const EtcdAccess& access, const fs::path& scratch) {
     if (!present(keys / "ca.crt"))
         return failure_of(FailureCause::input, "has no ca.crt; name another folder with --cert-dir",
                           keys);
+    // kubeadm with an external CA has no ca.key, and k0s may keep it from the owner of the folder.
+    const auto can_read = [&](const std::string& name) {
+        return ::access((keys / name).c_str(), R_OK) == 0;
+    };
+    for (const std::string pair : {"healthcheck-client", "server"})
+        if (!present(keys / "client.crt") && !can_read("ca.key") && can_read(pair + ".key"))
+            return etcd::Tls{keys / "ca.crt", keys / (pair + ".crt"), keys / (pair + ".key")};
     if (!present(keys / "client.crt") && !present(keys / "ca.key"))
         return etcd::Tls{keys / "ca.crt", {}, {}};
     const fs::path own = QUORATE_TRY(keys_of_client(keys, scratch));

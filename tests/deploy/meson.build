@@ -8,6 +8,8 @@ test('vcluster-chart', find_program('/usr/bin/python3'), args: [files('vcluster_
 test('alerts', python, args: [files('alerts_test.py'), source_root], env: quiet, suite: 'deploy', timeout: 120)
 test('release', python, args: [files('release_test.py'), source_root, quorate], depends: [quorate, quorate_sim],
   env: quiet, suite: 'deploy', timeout: 600)
+test('distributions', python, args: [files('distributions_test.py'), source_root, quorate], depends: quorate,
+  env: quiet, suite: 'deploy', timeout: 600)
 test('systemd', python, args: [files('systemd_test.py'), source_root, quorate], depends: [quorate, quorate_sim],
   env: quiet, suite: ['deploy', 'long'], timeout: 1500)
 test('adoption', python, args: [files('adoption_test.py'), source_root, quorate], depends: [quorate, quorate_sim],

@@ -18,6 +18,7 @@
 #include "adapters/base/spawn.hpp"
 #include "adapters/config/systemd_syntax.hpp"
 #include "adapters/kubeadm/paths.hpp"
+#include "tools/quorate/distributions.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/systemd/pod_unit.hpp"
 
@@ -25,8 +26,6 @@ namespace quorate::cli {
 namespace {
 
 namespace fs = std::filesystem;
-
-constexpr const char* k3s_data = "/var/lib/rancher/k3s/server/db/etcd";
 
 constexpr const char* drop_in_settings = R"(
 # A reload starts the Quorate that is installed now, and restarts no etcd.
@@ -88,10 +87,14 @@ tl::unexpected<Failure> managed_by(const std::string& manager, const std::string
 }
 
 Result<std::string> unit_of_the_only_etcd() {
-    if (present(k3s_data))
-        return managed_by(
-            "k3s", k3s_data,
-            "--endpoint https://127.0.0.1:2379 --cert-dir /var/lib/rancher/k3s/server/tls/etcd");
+    for (const Distribution& one : distributions())
+        if (present(one.sign))
+            return refused(
+                "is managed by " + one.name +
+                    ", which would undo an adoption; it can still be checked and backed up: sudo "
+                    "quorate check, and sudo quorate backup follow STORE" +
+                    (one.data_dir.empty() ? "" : ". To replace it, see docs/servers/k3s.md"),
+                "the etcd of this machine");
     std::vector<pid_t> pids;
     const std::vector<std::string> names = QUORATE_TRY(names_in("/proc"));
     for (const std::string& name : names)

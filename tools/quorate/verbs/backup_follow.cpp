@@ -24,6 +24,7 @@
 #include "adapters/metrics/backup.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/accept_loss.hpp"
+#include "tools/quorate/distributions.hpp"
 #include "tools/quorate/etcd_access.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/places/local.hpp"
@@ -141,7 +142,10 @@ Result<std::string> identity_in(const std::string& file, bool encrypts) {
     return *text;
 }
 
-Result<void> follow(const BackupFollowArguments& arguments) {
+Result<void> follow(BackupFollowArguments arguments) {
+    QUORATE_TRY(default_to_distribution(
+        arguments.dir, arguments.endpoint, arguments.access,
+        {arguments.store, arguments.spool, arguments.workplace, arguments.report}));
     const bool encrypts = std::ranges::any_of(arguments.public_keys,
                                               [](const std::string& key) { return key != "none"; });
     metrics::BackupMetrics metrics;

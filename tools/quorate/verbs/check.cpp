@@ -10,10 +10,12 @@
 #include "adapters/disk/examine.hpp"
 #include "adapters/revisions/import/archive.hpp"
 #include "tools/cli/replica_names.hpp"
+#include "tools/quorate/distributions.hpp"
 #include "tools/quorate/etcd_access.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/remote/target.hpp"
+#include "tools/quorate/user/directory_owner.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {
@@ -29,7 +31,12 @@ struct CheckArguments : TargetArguments {
     std::string snapshot;
 };
 
-Result<checkup::Checkup> check_data(const std::filesystem::path& data) {
+Result<checkup::Checkup> check_data(const std::filesystem::path& named) {
+    std::filesystem::path data = named;
+    for (const char* below : {"etcd", "db/etcd", "server/db/etcd"})
+        if (!present(data / "member") && present(named / below / "member")) data = named / below;
+    // k0s and RKE2 give that folder to a user of etcd.
+    QUORATE_TRY(become_directory_owner({"", std::nullopt, {data}}));
     DiskReport report;
     QUORATE_TRY(disk::examine_etcd(data, report));
     if (report.in_use) return refused("is in use by etcd; check it with --endpoint", data);
@@ -99,8 +106,11 @@ Result<void> check_fleet(const CheckArguments& arguments) {
     return already_printed(FailureCause::findings);
 }
 
-Result<void> run_check(const CheckArguments& arguments) {
+Result<void> run_check(CheckArguments arguments) {
     if (arguments.locator->names_fleet()) return check_fleet(arguments);
+    if (arguments.data.empty() && arguments.snapshot.empty())
+        QUORATE_TRY(default_to_distribution(arguments.locator->directory(), arguments.endpoint,
+                                            arguments.access));
     if (arguments.endpoint.empty() && arguments.data.empty() && arguments.snapshot.empty())
         return check_cluster(arguments);
     for (const std::string& path : {arguments.data, arguments.snapshot})

@@ -7,6 +7,7 @@
 #include "adapters/base/scratch.hpp"
 #include "adapters/revisions/import/archive.hpp"
 #include "adapters/revisions/usage.hpp"
+#include "tools/quorate/distributions.hpp"
 #include "tools/quorate/etcd_access.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/target.hpp"
@@ -117,7 +118,10 @@ Result<void> usage_of_snapshot(const UsageArguments& arguments, const Scratch& s
     return failure_of(FailureCause::snapshot, fault);
 }
 
-Result<void> show_usage(const UsageArguments& arguments) {
+Result<void> show_usage(UsageArguments arguments) {
+    if (arguments.snapshot.empty())
+        QUORATE_TRY(default_to_distribution(arguments.locator->directory(), arguments.endpoint,
+                                            arguments.access));
     if (arguments.endpoint.empty() && arguments.snapshot.empty()) {
         const auto target = QUORATE_TRY(find_remote(arguments, Needs::agents));
         const Scratch scratch(scratch_path(workplace_of(*target), "usage"));
