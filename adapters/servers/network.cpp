@@ -12,6 +12,8 @@
 #include <charconv>
 #include <cstring>
 
+#include "adapters/process/port_users.hpp"
+
 namespace quorate::servers {
 namespace {
 
@@ -146,7 +148,8 @@ Result<std::shared_ptr<FileDescriptor>> hold_port(const std::string& address, st
     if (errno == EADDRNOTAVAIL)
         return refused("is no address of this machine", "--bind " + address);
     if (errno != EADDRINUSE) return refused(std::strerror(errno), with_port(address, port));
-    return refused("is in use; stop the program that listens there, such as another etcd",
+    return refused("is in use by " + process::listener_at(port).value_or("another program") +
+                       "; stop that first",
                    "port " + std::to_string(port));
 }
 

@@ -7,17 +7,15 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <charconv>
 #include <cstddef>
-#include <filesystem>
 #include <fstream>
-#include <set>
-#include <sstream>
+
+#include "adapters/process/port_users.hpp"
 
 namespace quorate::cli {
 namespace {
 
-namespace fs = std::filesystem;
+using process::process_with;
 
 bool taken(const std::string& host, std::uint16_t port) {
     const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -36,54 +34,6 @@ bool taken(const std::string& host, std::uint16_t port) {
     return !bound && error == EADDRINUSE;
 }
 
-struct PortUsers {
-    std::set<std::string> listeners;
-    std::set<std::string> connections;
-};
-
-// Sockets with this local port: field 2 is address:port in hexadecimal, field 10 the inode.
-void add_inodes(const char* table, std::uint16_t port, PortUsers& users) {
-    std::ifstream file(table);
-    std::string line;
-    std::getline(file, line);  // the heading
-    while (std::getline(file, line)) {
-        std::istringstream fields(line);
-        std::string slot, local, remote, state, skip, inode;
-        fields >> slot >> local >> remote >> state;
-        for (int i = 0; i < 5; ++i)
-            fields >> skip;
-        fields >> inode;
-        const std::size_t colon = local.find(':');
-        if (colon == std::string::npos) continue;
-        unsigned number = 0;
-        std::from_chars(local.data() + colon + 1, local.data() + local.size(), number, 16);
-        const bool listens = state == "0A";
-        if (number == port)
-            (listens ? users.listeners : users.connections).insert("socket:[" + inode + "]");
-    }
-}
-
-bool has_one_open(const fs::path& process, const std::set<std::string>& inodes) {
-    std::error_code error;
-    for (const auto& entry : fs::directory_iterator(process / "fd", error))
-        if (inodes.contains(fs::read_symlink(entry.path(), error).string())) return true;
-    return false;
-}
-
-std::optional<std::string> process_with(const std::set<std::string>& inodes) {
-    std::error_code error;
-    for (const auto& entry : fs::directory_iterator("/proc", error)) {
-        const std::string pid = entry.path().filename();
-        if (pid.find_first_not_of("0123456789") != std::string::npos) continue;
-        if (!has_one_open(entry.path(), inodes)) continue;
-        std::ifstream file(entry.path() / "comm");
-        std::string name;
-        std::getline(file, name);
-        return name + " (pid " + pid + ")";
-    }
-    return std::nullopt;
-}
-
 // A line of /proc/net/unix ends with the inode and the name.
 std::optional<std::string> process_with_claim(const std::string& name) {
     std::ifstream table("/proc/net/unix");
@@ -96,11 +46,8 @@ std::optional<std::string> process_with_claim(const std::string& name) {
 
 std::optional<PortHolder> holder_of_port(std::uint16_t port, const std::string& host) {
     if (!taken(host, port)) return std::nullopt;
-    PortUsers users;
-    add_inodes("/proc/net/tcp", port, users);
-    add_inodes("/proc/net/tcp6", port, users);
-    if (!users.listeners.empty())
-        return PortHolder{process_with(users.listeners).value_or("a process of another user")};
+    if (const auto listener = process::listener_at(port)) return PortHolder{*listener};
+    const process::PortUsers users = process::users_of_port(port);
     if (users.connections.empty()) return PortHolder{"another process"};
     const auto process = process_with(users.connections);
     return PortHolder{"an outgoing connection from " + process.value_or("this machine"), true};

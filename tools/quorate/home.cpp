@@ -14,7 +14,9 @@
 #include "adapters/disk/volume.hpp"
 #include "adapters/places/server/adopting.hpp"
 #include "adapters/places/server/directory.hpp"
+#include "adapters/process/port_users.hpp"
 #include "adapters/process/recorded_process.hpp"
+#include "adapters/servers/network.hpp"
 #include "core/base/limits.hpp"
 #include "core/findings.hpp"
 #include "tools/cli/printable.hpp"
@@ -165,11 +167,28 @@ Result<void> must_have_joined(const machine::Layout& layout) {
     return with_cause_by_kind(FailureCause::input, FailureCause::unreachable, must_be_home(layout));
 }
 
+Result<void> check_ports_are_own(const machine::Layout& layout) {
+    if (!is_installed(layout)) return {};
+    const auto server = servers::read_local_server(layout);
+    // On one address, or with its owner's etcd, a server may share a port number.
+    if (!server || !server->options.bind.empty() || server->options.is_adopted) return {};
+    const servers::Ports ports(server->options.port_base);
+    for (const std::uint16_t port :
+         {ports.client, ports.peer, ports.pages, ports.door, ports.reports})
+        if (const auto holder = process::listener_at(port, ::geteuid()))
+            return is_down("is in use by " + *holder +
+                               ", and this server needs it; stop that program, and then run " +
+                               start_command(layout),
+                           "port " + std::to_string(port));
+    return {};
+}
+
 Result<void> must_run(const machine::Layout& layout) {
     // `up` starts a server again that has ended, also one that has lost its directory.
     if (layout.is_of_up() && running_up(layout)) return {};
     QUORATE_TRY(must_have_joined(layout));
     if (running_server(layout)) return {};
+    QUORATE_TRY(check_ports_are_own(layout));
     name_servers(layout);
     const std::string up = start_command(layout);
     if (const std::string state = etcd_without_agents(layout); !state.empty())

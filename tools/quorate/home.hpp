@@ -42,6 +42,9 @@ inline machine::Layout directory_for_root(const std::string& dir) {
     return machine::Layout(normal_path(dir));
 }
 
+// Fails if a program of another user listens on a port of the installed server.
+Result<void> check_ports_are_own(const machine::Layout& layout);
+
 // Refused when there is no cluster in the directory.
 Result<void> must_be_home(const machine::Layout& layout);
 // The same for a command that needs the server: one that has yet to join again is unreachable.

@@ -13,6 +13,7 @@
 #include "adapters/places/server/server.hpp"
 #include "adapters/places/server/server_checks.hpp"
 #include "adapters/places/server/shared_files.hpp"
+#include "adapters/process/port_users.hpp"
 #include "adapters/servers/calls.hpp"
 #include "core/consensus/joining.hpp"
 #include "core/consensus/set_claim.hpp"
@@ -87,7 +88,9 @@ Result<HeldPorts> hold_ports_of_agents(const ServerOptions& options) {
     for (const std::uint16_t port : {ports.pages, ports.door, ports.reports}) {
         auto one = hold_port(any_address(), port);
         if (!one)
-            return refused("is in use, and Quorate needs " + std::to_string(ports.pages) + " to " +
+            return refused("is in use by " +
+                               process::listener_at(port).value_or("another program") +
+                               ", and Quorate needs " + std::to_string(ports.pages) + " to " +
                                std::to_string(ports.reports) +
                                "; give all members another --port-base, such as 12379",
                            "port " + std::to_string(port));

@@ -110,6 +110,7 @@ Result<void> LocalRemote::print_status(const OutputFormat& format) {
     std::cout << render_status(seen, Colour::none, describe_growth(*this, seen),
                                format.is_verbose ? Detail::verbose : Detail::usual)
               << render(migration) << std::flush;
+    if (const auto own = check_ports_are_own(layout_); !own) warn(text_of(own.error()));
     // `up` keeps using the last value that it read.
     if (const auto count = read_replica_count(layout_); layout_.is_of_up() && !count)
         warn(text_of(count.error()));

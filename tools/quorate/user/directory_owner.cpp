@@ -8,6 +8,8 @@
 #include <set>
 
 #include "adapters/places/server/directory.hpp"
+#include "adapters/process/port_users.hpp"
+#include "adapters/servers/network.hpp"
 #include "core/base/limits.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/user/acting_user.hpp"
@@ -101,6 +103,13 @@ Result<void> check_config_is_roots() {
                       system_config_dir);
 }
 
+// The ports of this server are in its directory, which root does not read.
+void note_holders_of_usual_ports(SystemUser owner) {
+    const servers::Ports ports(servers::default_port_base);
+    for (std::uint16_t port = ports.client; port <= ports.reports; ++port)
+        process::note_listeners(port, owner.user);
+}
+
 // A directory cannot be opened in advance, and "Permission denied" alone is a puzzle under sudo.
 Result<void> become_and_warn(SystemUser owner, RootRights rights,
                              const std::vector<fs::path>& named) {
@@ -134,6 +143,7 @@ Result<void> become_directory_owner(const Invocation& command) {
     for (const fs::path& place : places)
         if (const auto owner = other_user_owning(place)) {
             inputs.push_back(place);
+            if (needs_root || command.verb == "status") note_holders_of_usual_ports(*owner);
             return become_and_warn(
                 *owner, needs_root ? RootRights::suspended : RootRights::given_up, inputs);
         }
