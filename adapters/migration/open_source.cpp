@@ -19,6 +19,7 @@
 #include "adapters/migration/etcd_source.hpp"
 #include "adapters/migration/kine_source.hpp"
 #include "adapters/migration/stopped_etcd.hpp"
+#include "adapters/revisions/import/kine.hpp"
 #include "adapters/seed/consent.hpp"
 #include "adapters/sql/connection.hpp"
 
@@ -119,7 +120,7 @@ Result<std::unique_ptr<Source>> open_directory(const MigrationSource& source,
     std::vector<std::string> stores;
     if (present(directory / "member")) stores.push_back(directory);
     for (const fs::path& at : {directory, directory / "db", directory / "server/db"}) {
-        if (present(at / "state.db"))
+        if (revisions::kine_database_is_present(at / "state.db"))
             stores.push_back(std::string(sqlite) + (at / "state.db").string());
         if (present(at / "etcd/member")) stores.push_back(at / "etcd");
     }

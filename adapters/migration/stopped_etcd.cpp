@@ -108,16 +108,7 @@ class StoppedEtcd final : public Source {
         return content->revision;
     }
 
-    Result<void> exchange() const {
-        if (::renameat2(AT_FDCWD, member_.c_str(), AT_FDCWD, migrated_.c_str(), RENAME_EXCHANGE) ==
-            0)
-            return sync(data_);
-        if (errno != EINVAL) return failed("rename", errno, member_);
-        return refused(
-            "its file system does not support atomically swapping two paths; migrate a copy on a "
-            "local disk",
-            data_);
-    }
+    Result<void> exchange() const { return exchange_durably(member_, migrated_); }
 
     const fs::path data_;
     const fs::path etcd_;
@@ -130,6 +121,18 @@ class StoppedEtcd final : public Source {
 };
 
 }  // namespace
+
+Result<void> exchange_durably(const fs::path& one, const fs::path& other) {
+    if (::renameat2(AT_FDCWD, one.c_str(), AT_FDCWD, other.c_str(), RENAME_EXCHANGE) == 0) {
+        QUORATE_TRY(sync(other.parent_path()));
+        return sync(one.parent_path());
+    }
+    if (errno != EINVAL) return failed("rename", errno, one);
+    return refused(
+        "its file system does not support atomically swapping two paths; migrate a copy on a "
+        "local disk",
+        one.parent_path());
+}
 
 Result<std::unique_ptr<Source>> stopped_etcd(const fs::path& data, const fs::path& etcd,
                                              const fs::path& scratch, const Consent& consent) {

@@ -12,6 +12,9 @@
 
 namespace quorate::migration {
 
+// Each gets the name of the other, in one step.
+Result<void> exchange_durably(const std::filesystem::path& one, const std::filesystem::path& other);
+
 // `data`: has `member`. `etcd`: the program that replays the log, on a copy in `scratch`.
 // Refused: an etcd uses the directory, it belongs to a replica, or this user could not close it.
 Result<std::unique_ptr<Source>> stopped_etcd(const std::filesystem::path& data,

@@ -33,7 +33,7 @@ constexpr std::pair<const char*, const char*> value_names[] = {
     {"URL", " --server --endpoint --datastore-endpoint "},
     {"ADDRESS", " --bind --advertise --metrics "},
     {"TOKEN", " --token "},
-    {"ID", " --approve "},
+    {"ID", " --approve --replaces "},
     {"KEY", " --key --before-delete --unset --signed-by --encrypt-to "},
     {"SOURCE", " --from --use "},
     {"STORE", " --backup "},

@@ -1,7 +1,6 @@
 #include "adapters/places/machine/beginning.hpp"
 
 #include "adapters/base/files.hpp"
-#include "adapters/base/lock_holders.hpp"
 #include "adapters/base/own_program.hpp"
 #include "adapters/base/random.hpp"
 #include "adapters/base/warn.hpp"
@@ -12,7 +11,6 @@
 #include "adapters/places/machine/generations.hpp"
 #include "adapters/process/etcd_binary.hpp"
 #include "adapters/revisions/content.hpp"
-#include "adapters/revisions/import/kine.hpp"
 #include "adapters/seed/private_etcd.hpp"
 #include "adapters/seed/restored_data.hpp"
 #include "core/base/limits.hpp"
@@ -78,24 +76,18 @@ Result<std::string> stage_beginning(const Layout& layout, const Setup& setup,
     return stage_source(staging, volume, completed, Revision{}, warn);
 }
 
-Result<Revision> stage_kine_beginning(const Layout& layout, const std::filesystem::path& database) {
-    const auto check_unused = [&]() -> Result<void> {
-        for (const char* part : {"", "-shm"})
-            for (const std::string& holder : lock_holders_of_file(database.string() + part))
-                return refused("is in use by " + holder + "; stop that first", database);
-        return {};
-    };
+Result<Revision> stage_copy_as_beginning(
+    const Layout& layout, const std::string& title,
+    const std::function<Result<void>(const std::filesystem::path&)>& write) {
     const Setup setup = QUORATE_TRY(kept_setup(layout));
-    const agent::RestoreSource target = QUORATE_TRY(source_for(layout, setup, {database, ""}));
+    const agent::RestoreSource target = QUORATE_TRY(source_for(layout, setup, {title, ""}));
     const auto etcd = QUORATE_TRY(process::find_etcd(target.etcd));
     QUORATE_TRY(agent::restore_tool(etcd.path, etcd.version));
-    QUORATE_TRY(check_unused());
     const agent::Staging staging = QUORATE_TRY(agent::Staging::begin_in(beginning_folder(layout)));
-    QUORATE_TRY(revisions::read_kine(database, staging.snapshot()));
-    QUORATE_TRY(check_unused());
+    QUORATE_TRY(write(staging.snapshot()));
     const Revision newest = QUORATE_TRY(revisions::read_content(staging.snapshot())).revision;
     QUORATE_TRY(staging.commit({{layout.replica(Ordinal{0})}, target.quota, target.tls},
-                               {.title = database, .keeps_revisions = true}));
+                               {.title = title, .keeps_revisions = true}));
     return newest;
 }
 

@@ -4,6 +4,7 @@
 // in place.
 #pragma once
 
+#include <functional>
 #include <string>
 
 #include "adapters/base/result.hpp"
@@ -35,9 +36,10 @@ Result<void> announce_beginning(const Layout& layout);
 // Returns the source's title. No agent may run.
 Result<std::string> stage_beginning(const Layout& layout, const Setup& setup,
                                     const agent::RestoreSource& source, const Warn& warn);
-// The same for the SQLite database of a kine, whose revisions are kept. Returns the newest of them.
-// Refused: a process has the database open, and could still write to it.
-Result<Revision> stage_kine_beginning(const Layout& layout, const std::filesystem::path& database);
+// The same for the snapshot that `write` makes, whose revisions are kept. Returns the newest.
+Result<Revision> stage_copy_as_beginning(
+    const Layout& layout, const std::string& title,
+    const std::function<Result<void>(const std::filesystem::path&)>& write);
 
 Result<void> drop_beginning(const Layout& layout);
 

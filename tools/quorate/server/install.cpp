@@ -13,6 +13,7 @@
 #include "adapters/process/etcd_binary.hpp"
 #include "tools/quorate/places/server.hpp"
 #include "tools/quorate/remote/await.hpp"
+#include "tools/quorate/server/replacement.hpp"
 #include "tools/quorate/server/roster.hpp"
 #include "tools/quorate/systemd/service.hpp"
 
@@ -114,6 +115,7 @@ Result<void> check_installation(const ServerArguments& arguments, const machine:
     }
     QUORATE_TRY(check_service_can_use(installed_program()));
     QUORATE_TRY(check_service_can_use(layout.root()));
+    QUORATE_TRY(check_no_store_is_overlooked(arguments, layout));
     return check_place_is_roots(layout);
 }
 
@@ -248,9 +250,11 @@ Result<void> install_server(ServerArguments arguments) {
     if (outcome == servers::StartOutcome::joined)
         std::cout << "joining: this server copies the data, and then votes" << std::endl;
     QUORATE_TRY(await_vote(layout, arguments.timeout, "quorate"));
-    if (outcome == servers::StartOutcome::founded && arguments.options.doors.empty())
-        QUORATE_TRY(print_invitation(layout, hours(1)));
-    return {};
+    // No other command prints these options, and the first attempt may have been killed.
+    const bool has_founded =
+        outcome == servers::StartOutcome::founded || began_with_former_store(arguments, layout);
+    if (!has_founded || !arguments.options.doors.empty()) return {};
+    return print_invitation(layout, hours(1), QUORATE_TRY(options_for_other_members(arguments)));
 }
 
 Result<void> uninstall_server(const machine::Layout& layout, Leaving leaving, Span timeout) {

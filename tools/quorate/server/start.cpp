@@ -19,21 +19,19 @@
 #include "adapters/places/server/server.hpp"
 #include "adapters/places/server/shared_files.hpp"
 #include "adapters/process/etcd_binary.hpp"
-#include "adapters/revisions/import/kine.hpp"
 #include "adapters/seed/former_identity.hpp"
 #include "adapters/servers/hosts_file.hpp"
 #include "adapters/servers/network.hpp"
 #include "core/rules/etcd_versions.hpp"
 #include "tools/quorate/accept_loss.hpp"
 #include "tools/quorate/etcd_access.hpp"
+#include "tools/quorate/server/replacement.hpp"
 #include "tools/quorate/systemd/service.hpp"
 
 namespace quorate::cli {
 namespace {
 
 using servers::StartOutcome;
-
-constexpr std::string_view sqlite_scheme = "sqlite:";
 
 void print_now(const std::string& line) { std::cout << line << std::endl; }
 
@@ -81,18 +79,6 @@ Result<std::optional<servers::Token>> given_token(const ServerArguments& argumen
     return QUORATE_TRY(servers::parse_token(arguments.token, "--token"));
 }
 
-// k3s names its database as sqlite://PATH, with parameters that mean nothing here.
-Result<std::filesystem::path> kine_database(const std::string& endpoint) {
-    if (endpoint.empty()) return std::filesystem::path();
-    if (!endpoint.starts_with(sqlite_scheme))
-        return refused("must be sqlite://PATH; docs/migration.md has the way from other stores",
-                       "--datastore-endpoint");
-    std::string path =
-        endpoint.substr(sqlite_scheme.size(), endpoint.find('?') - sqlite_scheme.size());
-    if (path.starts_with("//")) path.erase(0, 2);
-    return normal_path(path);
-}
-
 Result<Source> source_of_first_data(const ServerArguments& arguments,
                                     std::filesystem::path workplace) {
     Source source = arguments.from;
@@ -106,11 +92,7 @@ Result<Source> source_of_first_data(const ServerArguments& arguments,
 Result<void> stage_first_data(const ServerArguments& arguments,
                               const std::optional<agent::FormerIdentity>& former,
                               const machine::Layout& layout) {
-    if (const auto database = QUORATE_TRY(kine_database(arguments.datastore)); !database.empty()) {
-        const Revision newest = QUORATE_TRY(stage_kine_beginning(layout, database));
-        print_now("copied " + database.string() + " up to revision " +
-                  std::to_string(newest.value));
-    }
+    QUORATE_TRY(stage_former_store(arguments, layout));
     if (arguments.from.place.empty()) return {};
     const Source source = QUORATE_TRY(source_of_first_data(arguments, layout.root()));
     const machine::Setup setup = QUORATE_TRY(kept_setup(layout));
@@ -128,19 +110,7 @@ Result<void> stage_first_data(const ServerArguments& arguments,
     return {};
 }
 
-// One line may be run at every start, so what it asked for the first time is no error later. But a
-// database that is still there has not been migrated, and its owner must not think so.
-Result<void> check_first_data(const ServerArguments& arguments, const machine::Layout& layout) {
-    const std::filesystem::path database = QUORATE_TRY(kine_database(arguments.datastore));
-    if (database.empty() || has_server(layout) != present(database)) return {};
-    return refused(has_server(layout)
-                       ? "was not migrated, because this machine is a server already; "
-                         "leave --datastore-endpoint out"
-                       : "no such file",
-                   database);
-}
-
-Result<StartOutcome> found_or_join(const ServerArguments& arguments, Span patience) {
+Result<StartOutcome> found_or_join(ServerArguments arguments, Span patience) {
     const machine::Layout layout = home_at(arguments.dir);
     QUORATE_TRY(must_not_be_of_earlier_up(layout));
     // Only `up` starts its servers, and it names the directory of one.
@@ -149,7 +119,8 @@ Result<StartOutcome> found_or_join(const ServerArguments& arguments, Span patien
         return refused("is the directory of quorate up; start it with " + start_command(layout) +
                            ", or choose another with --dir",
                        layout.home());
-    QUORATE_TRY(check_first_data(arguments, layout));
+    QUORATE_TRY(settle_former_store(arguments, layout));
+    arguments.options.etcd = QUORATE_TRY(etcd_for_former_store(arguments, layout));
     std::optional<agent::FormerIdentity> former;
     const auto former_identity = [&]() -> Result<std::optional<pki::ClusterIdentity>> {
         if (arguments.from.private_key.empty()) return std::nullopt;
@@ -169,11 +140,7 @@ Result<StartOutcome> found_or_join(const ServerArguments& arguments, Span patien
         arguments.check_members,
         former_identity};
     const StartOutcome outcome = QUORATE_TRY(become_server(layout, start, print_now));
-    if (outcome == StartOutcome::founded && !arguments.datastore.empty()) {
-        const std::string database = QUORATE_TRY(kine_database(arguments.datastore));
-        QUORATE_TRY(revisions::rename_migrated_kine(database));
-        print_now("the database is kept as " + database + ".migrated");
-    }
+    if (outcome != StartOutcome::was_a_server) QUORATE_TRY(settle_former_store(arguments, layout));
     if (outcome == StartOutcome::was_a_server && (arguments.founds || !arguments.settings.empty()))
         print_now(
             "this machine is a server already, so it founds nothing, and takes its settings "
@@ -297,9 +264,13 @@ void add_start_options(const Verb& verb, ServerArguments& arguments) {
                     "inherits them")
         .one_value_each_time();
     verb.add_option("--datastore-endpoint", arguments.datastore,
-                    "found the cluster with the data of kine's database, sqlite://PATH")
-        .needs("--cluster-init")
-        .excludes({"--server"});
+                    "the stopped store that the cluster replaces: kine's sqlite://PATH, or the "
+                    "data directory of k3s or RKE2");
+    verb.add_option("--replaces", arguments.replaces,
+                    "how much of that store the first server has copied, as it has printed it")
+        .needs("--datastore-endpoint")
+        .needs("--server")
+        .excludes({"--cluster-init"});
     verb.add_option("--from", arguments.from.place,
                     "found the cluster with the data of this snapshot store or snapshot file")
         .needs("--cluster-init")
@@ -334,7 +305,9 @@ Result<void> serve(const ServerArguments& arguments) {
     if (outcome == StartOutcome::founded) {
         print_now("founded the cluster " + cluster_name(layout));
         if (arguments.options.doors.empty())
-            if (auto invited = print_invitation(layout, hours(1)); !invited)
+            if (auto invited = print_invitation(layout, hours(1),
+                                                QUORATE_TRY(options_for_other_members(arguments)));
+                !invited)
                 warn(text_of(invited.error()));
     }
     if (outcome == StartOutcome::joined) print_now("joins the cluster " + cluster_name(layout));
@@ -352,7 +325,8 @@ Result<servers::Token> join_token_of(const machine::Layout& layout, Span valid_f
                                       cluster_name(layout), clock::wall() + valid_for);
 }
 
-Result<void> print_invitation(const machine::Layout& layout, Span valid_for) {
+Result<void> print_invitation(const machine::Layout& layout, Span valid_for,
+                              const std::string& options) {
     const servers::LocalServer server = QUORATE_TRY(servers::read_local_server(layout));
     const servers::Token token = QUORATE_TRY(join_token_of(layout, valid_for));
     const std::string door = as_word(servers::url_of(
@@ -388,7 +362,7 @@ Result<void> print_invitation(const machine::Layout& layout, Span valid_for) {
     std::cout << "To add a server, run this on it before " << utc_text(token.ends) << ":\n  "
               << (is_installed(layout) ? "sudo quorate server install" : "quorate server")
               << " --server " << door << " --token " << token.text << etcd_option_of(layout, server)
-              << std::endl;
+              << options << std::endl;
     return {};
 }
 

@@ -24,6 +24,7 @@ struct ServerArguments {
     std::string token_file;
     std::vector<std::string> settings;
     std::string datastore;
+    std::string replaces;
     Source from;
     MomentArguments moment;
     Duration timeout = "5m";
@@ -46,7 +47,9 @@ Result<void> serve(const ServerArguments& arguments);
 
 Result<servers::Token> join_token_of(const machine::Layout& layout, Span valid_for);
 // Prints the command with which another machine joins through this server until the token expires.
-Result<void> print_invitation(const machine::Layout& layout, Span valid_for);
+// `options`: further ones for that command, each after a space.
+Result<void> print_invitation(const machine::Layout& layout, Span valid_for,
+                              const std::string& options = "");
 
 // The path under which this program is installed; a newer one may be there later.
 std::filesystem::path installed_program();
