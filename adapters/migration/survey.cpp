@@ -70,6 +70,7 @@ Result<Names> survey_names(const std::filesystem::path& copy) {
         names.has_reserved |= keys.contains(unused_revision_key);
         if (keys.size() > 1) names.alike.emplace_back(keys.begin(), keys.end());
         if (keys.empty()) continue;
+        names.is_of_k3s |= name.starts_with("/bootstrap/");
         if (const KubeKey key = roots.split(*keys.begin()); key.path.starts_with(api_servers_path))
             names.api_servers.emplace_back(key.path.substr(api_servers_path.size()));
     }

@@ -32,6 +32,7 @@ Result<Survey> survey(const std::filesystem::path& copy);
 // What the names of the live keys show.
 struct Names {
     bool has_reserved = false;  // unused_revision_key, which a migration overwrites and deletes
+    bool is_of_k3s = false;     // it has the key in which k3s and RKE2 keep their certificates
     // Groups of keys that differ only in case or trailing spaces, which MySQL takes for one name.
     std::vector<std::vector<std::string>> alike;
     std::vector<std::string> api_servers;  // the addresses that they have registered

@@ -132,6 +132,14 @@ std::string migrate_command(const machine::Layout& layout, const std::string& ve
     return command;
 }
 
+std::filesystem::path note_of_reopened_source(const machine::Layout& layout) {
+    return migration_files(layout).folder() / "migration-reopened";
+}
+
+bool source_was_reopened(const machine::Layout& layout, const migration::MigrationState& state) {
+    return read_file(note_of_reopened_source(layout)).value_or(std::nullopt) == state.token;
+}
+
 std::optional<MigrationReport> unfinished_migration(const machine::Layout& layout) {
     const migration::MigrationFiles files = migration_files(layout);
     const auto request = files.read_request().value_or(std::nullopt);
@@ -155,8 +163,13 @@ std::optional<MigrationReport> unfinished_migration(const machine::Layout& layou
                            apply + (then.empty() ? "" : " --then " + as_word(then)),
                            migrate_command(layout, "abort")};
     if (state->phase == MigrationPhase::done && !(request && request->aborts)) {
-        if (!clients.is_unfinished()) return std::nullopt;
         report.go_back += " --approve " + as_word(state->token);
+        if (source_was_reopened(layout, *state)) {
+            report.step = "the old store accepts writes again, so this cluster may be out of date";
+            report.go_on.clear();
+            return report;
+        }
+        if (!clients.is_unfinished()) return std::nullopt;
         report.runs = clients.is_running();
         report.step = report.runs ? "runs --then"
                                   : "--then has not succeeded, and clients of the old store cannot "

@@ -39,6 +39,10 @@ tl::unexpected<Failure> kept_elsewhere(const machine::Layout& layout, const Othe
                                        const std::string& verb);
 std::string command_to_reopen(const std::string& source);
 
+// `apply` writes the plan id there when it finds that the old store is open after the switch.
+std::filesystem::path note_of_reopened_source(const machine::Layout& layout);
+bool source_was_reopened(const machine::Layout& layout, const migration::MigrationState& state);
+
 // Of the migration into this cluster. nullopt: none runs or waits for a person.
 std::optional<MigrationReport> unfinished_migration(const machine::Layout& layout);
 // The same, from the output of `migrate status --output json`.

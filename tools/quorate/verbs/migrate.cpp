@@ -2,12 +2,15 @@
 // store goes on to serve. `plan` shows what comes; `apply` needs the token of exactly that plan.
 // `apply` and `abort` only ask and watch (server/migration.hpp); `apply` also runs --then. In
 // Kubernetes, plugin/migrate.cpp runs these verbs in pod 0.
+#include <unistd.h>
+
 #include <iostream>
 #include <nlohmann/json.hpp>
 
 #include "adapters/base/scratch.hpp"
 #include "adapters/json/text.hpp"
 #include "adapters/migration/client_switch.hpp"
+#include "adapters/migration/former_store.hpp"
 #include "adapters/migration/open_source.hpp"
 #include "core/base/names.hpp"
 #include "core/explain.hpp"
@@ -42,7 +45,10 @@ struct MigrateArguments {
 bool source_is_reopened(const machine::Layout& layout, const migration::MigrationState& state) {
     const Scratch scratch(scratch_path(migration_workplace(layout), "migration"));
     const auto source = open_source(state.source, scratch.path());
-    return source && !(*source)->is_closed().value_or(true);
+    if (!source || (*source)->is_closed().value_or(true)) return false;
+    // The switch may have given its address to the new cluster.
+    const auto own = local_remote(layout)->member(MemberChoice::any);
+    return !own || !(*source)->is_cluster(own->origin.etcd_cluster).value_or(true);
 }
 
 // One `apply` or `abort`.
@@ -157,6 +163,7 @@ class MigrationCommand {
                                             {},
                                             {}};
         add_surroundings(request);
+        if (!aborts) QUORATE_TRY(remove_tree(note_of_reopened_source(layout_)));
         QUORATE_TRY(files_.submit(request));
         // The old store must get its writes back also if the new cluster does not start.
         if (aborts && (!running_server(layout_) || is_paused(layout_)))
@@ -177,6 +184,8 @@ class MigrationCommand {
             if (!request) return tl::unexpected(request.error());
             print_steps(state, id);
             if (state.result.request == id) {
+                if (has_switched_ && state.phase == MigrationPhase::done)
+                    QUORATE_TRY(check_source_stays_closed(state));
                 QUORATE_TRY(print_result(state.result));
                 return switched ? Result<void>() : fail_with_source_closed();
             }
@@ -263,6 +272,7 @@ class MigrationCommand {
 
     // Only the control plane is left to start, unless the source has been put back into use.
     Result<void> switch_when_done(const migration::MigrationState& state) {
+        QUORATE_TRY(check_source_stays_closed(state));
         if (!attendance_) {
             if (!clients_.is_unfinished() || clients_.is_running())
                 return failure_of(FailureCause::refusal, "this migration is already complete");
@@ -271,18 +281,28 @@ class MigrationCommand {
             std::cout << "the migration is complete" << std::endl;
             return {};
         }
-        if (source_is_reopened(layout_, state))
-            return failure_of(FailureCause::refusal,
-                              state.source.place +
-                                  ": accepts writes again, so this cluster may be out of "
-                                  "date; migrate into an empty cluster");
         QUORATE_TRY(clients_.offer());
         const auto taken = take_offer();
         share_switch(state);
         if (!taken) return fail_with_source_closed();
         if (!*taken)
             return failure_of(FailureCause::other, "--then could not be started; try again");
-        return {};
+        return check_source_stays_closed(state);
+    }
+
+    // The restart in --then may be what opens it: k3s disarms all alarms. It may have taken writes
+    // even if it is gone by now, so the finding is kept.
+    Result<void> check_source_stays_closed(const migration::MigrationState& state) const {
+        if (source_is_reopened(layout_, state))
+            QUORATE_TRY(replace_file(note_of_reopened_source(layout_), state.token));
+        if (!source_was_reopened(layout_, state)) return {};
+        return failure_of(
+            FailureCause::refusal,
+            state.source.place +
+                ": accepts writes again, so this cluster may be out of date; keep the clients "
+                "there, run " +
+                migrate_command(layout_, "abort", " --approve " + as_word(state.token)) +
+                ", and migrate into an empty cluster");
     }
 
     void share_switch(const migration::MigrationState& state) const {
@@ -364,6 +384,17 @@ Result<void> reopen(const MigrateArguments& arguments) {
         other && other->is_current && other->claim.runs &&
         other->keeper == OthersMigration::Keeper::answers)
         return kept_elsewhere(layout, *other, "abort");
+    const std::string& place = arguments.named.source.place;
+    if (!is_pod(layout) && (place.starts_with('/') || place.starts_with("sqlite:"))) {
+        const migration::FormerStore store(place);
+        if (is_installed(layout) && place.starts_with('/') &&
+            ::access(store.folder().c_str(), X_OK) != 0 && errno == EACCES)
+            return bad_input(
+                "is closed to the user of this server; to go back to it, first run sudo quorate "
+                "server uninstall",
+                place);
+        QUORATE_TRY(store.reopen());
+    }
     std::error_code error;
     const Scratch scratch(scratch_path(std::filesystem::temp_directory_path(error), "migration"));
     const Scratch secrets(scratch_path(std::filesystem::temp_directory_path(error), "secrets"));

@@ -14,6 +14,7 @@
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/agents.hpp"
 #include "tools/quorate/remote/member.hpp"
+#include "tools/quorate/user/named_files.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {
@@ -31,23 +32,27 @@ void print_written(const std::string& to, std::uint64_t keys, Revision revision,
               << use << std::endl;
 }
 
-Result<Revision> back_to_kine(const std::filesystem::path& copy, const std::string& to) {
-    const auto written = QUORATE_TRY(revisions::write_kine(copy, to));
+Result<Revision> back_to_kine(const std::filesystem::path& copy, const std::string& to,
+                              const NamedOutput& output) {
+    const auto written = QUORATE_TRY(revisions::write_kine(copy, output.path()));
+    QUORATE_TRY(output.deliver());
     print_written(to, written.keys, written.revision, "kine with SQLite");
     for (const std::string& key : written.renumbered)
         warn(key + " has a new revision, because another key had the same revision");
     return written.revision;
 }
 
-Result<Revision> back_to_etcd(const std::filesystem::path& copy, const std::string& to) {
+Result<Revision> back_to_etcd(const std::filesystem::path& copy, const std::string& to,
+                              const NamedOutput& output) {
     const auto content = QUORATE_TRY(revisions::read_content(copy));
-    const Scratch unfinished(to + ".unfinished");
+    const Scratch unfinished(output.path().string() + ".unfinished");
     std::error_code error;
     std::filesystem::copy_file(copy, unfinished.path(),
                                std::filesystem::copy_options::overwrite_existing, error);
     if (error) return failed("write", error.value(), to);
     QUORATE_TRY(sync(unfinished.path()));
-    QUORATE_TRY(move_durably(unfinished.path(), to));
+    QUORATE_TRY(move_durably(unfinished.path(), output.path()));
+    QUORATE_TRY(output.deliver());
     print_written(to, content.keys, content.revision, "etcdutl snapshot restore");
     return content.revision;
 }
@@ -67,7 +72,8 @@ Result<void> agree_to_export(const BackArguments& arguments, const ServingMember
 Result<void> back(const BackArguments& arguments) {
     const machine::Layout layout = home_at(arguments.dir);
     QUORATE_TRY(must_run(layout));
-    if (revisions::kine_database_is_present(arguments.to))
+    const NamedOutput output(arguments.to);
+    if (output.exists() && revisions::kine_database_is_present(arguments.to))
         return failure_of(FailureCause::refusal,
                           arguments.to + ": already exists; specify a new file");
     const auto member = QUORATE_TRY(with_cause(
@@ -76,10 +82,10 @@ Result<void> back(const BackArguments& arguments) {
     const auto source = migration::etcd_source(member.client, layout.root());
     QUORATE_TRY(source->copy(copy.path()));
     QUORATE_TRY(agree_to_export(arguments, member, copy.path()));
-    const auto written = QUORATE_TRY(
-        with_cause_by_kind(FailureCause::refusal, FailureCause::other,
-                           arguments.format == "sqlite" ? back_to_kine(copy.path(), arguments.to)
-                                                        : back_to_etcd(copy.path(), arguments.to)));
+    const auto written = QUORATE_TRY(with_cause_by_kind(
+        FailureCause::refusal, FailureCause::other,
+        arguments.format == "sqlite" ? back_to_kine(copy.path(), arguments.to, output)
+                                     : back_to_etcd(copy.path(), arguments.to, output)));
     if (member.client->status(ask_deadline).revision > written)
         warn(
             "clients have written to the cluster since the export began; to include those writes, "
@@ -94,7 +100,9 @@ void add_migrate_back(const Verb& migrate) {
     const Verb verb =
         migrate.add_verb("back", "exports the cluster's data to a new file for kine or etcd");
     verb.add_option("--dir", arguments->dir, "directory of the cluster").show_default();
-    verb.add_option("--to", arguments->to, "output file, which must not exist yet").required();
+    verb.add_option("--to", arguments->to, "output file, which must not exist yet")
+        .required()
+        .names_output();
     verb.add_option("--format", arguments->format,
                     "sqlite: a state.db for kine; snapshot: for any etcd")
         .one_of({"sqlite", "snapshot"})

@@ -1,6 +1,7 @@
 #include "tools/quorate/verbs/migrate_plan.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cmath>
 #include <iostream>
 #include <limits>
@@ -252,6 +253,24 @@ Result<std::unique_ptr<migration::Source>> open_other_store(const migration::Mig
     return source;
 }
 
+// For a store with the keys of k3s, which may also be an external one. k3s calls its own member
+// NODE-1a2b3c4d, and keeps that in the file `name` [k3s pkg/etcd/etcd.go setName].
+Result<bool> is_embedded_in_k3s(const migration::MigrationSource& source, const fs::path& scratch) {
+    if (source.place.starts_with('/'))
+        return std::ranges::any_of(
+            std::array{".", "etcd", "db/etcd", "server/db/etcd"}, [&](auto below) {
+                const fs::path etcd = fs::path(source.place) / below;
+                return present(etcd / "name") && present(etcd / "member/wal");
+            });
+    if (!source.place.starts_with("http")) return false;
+    const std::string name =
+        QUORATE_TRY(backup::member_at(source.place,
+                                      {source.keys, source.user, source.password_file}, scratch))
+            .origin.member;
+    const std::size_t hyphen = name.find_last_not_of("0123456789abcdef");
+    return hyphen != name.npos && name[hyphen] == '-' && name.size() - hyphen == 9;
+}
+
 // This command runs outside the sandbox of the service, and the migration inside.
 Result<void> check_service_reaches(const machine::Layout& layout,
                                    const migration::MigrationSource& source) {
@@ -321,6 +340,12 @@ Result<void> plan_migration(const PlanArguments& arguments) {
     QUORATE_TRY(check_consent(trial.losses, state.source.accepted_losses, trial.source));
     trial.losses.insert(trial.losses.end(), losses.begin(), losses.end());
     if (!state.source.place.starts_with("mysql://")) trial.names.alike.clear();
+    if (trial.names.is_of_k3s && QUORATE_TRY(is_embedded_in_k3s(state.source, scratch.path())))
+        return failure_of(
+            FailureCause::refusal,
+            trial.source +
+                ": has the keys and the name of an etcd inside k3s or RKE2, whose servers would "
+                "open it again at their next start; replace it as in docs/servers/k3s.md");
     if (trial.names.has_reserved)
         return failure_of(FailureCause::refusal,
                           trial.source + ": has the key " + migration::unused_revision_key +
