@@ -10,6 +10,8 @@ test('release', python, args: [files('release_test.py'), source_root, quorate], 
   env: quiet, suite: 'deploy', timeout: 600)
 test('distributions', python, args: [files('distributions_test.py'), source_root, quorate], depends: quorate,
   env: quiet, suite: 'deploy', timeout: 600)
+test('k3s', python, args: [files('k3s_test.py'), source_root, quorate], depends: [quorate, quorate_sim],
+  env: quiet, suite: ['deploy', 'long'], timeout: 3000)
 test('systemd', python, args: [files('systemd_test.py'), source_root, quorate], depends: [quorate, quorate_sim],
   env: quiet, suite: ['deploy', 'long'], timeout: 1500)
 test('adoption', python, args: [files('adoption_test.py'), source_root, quorate], depends: [quorate, quorate_sim],

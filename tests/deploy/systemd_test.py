@@ -411,8 +411,8 @@ class InstalledServers(WithMachines):
         self.a.must(add)
 
     def test_the_manual_gives_k3s_its_flags(self):
-        printed = "".join(self.b.must(line) for line in commands_in("docs/servers/k3s.md", "**2. "))
-        flags = dict(re.findall(r"--datastore-(\w+)=(\S+)", printed))
+        printed = "".join(self.b.must(line) for line in commands_in("docs/servers/k3s.md", "## Connect k3s"))
+        flags = dict(re.findall(r"datastore-(\w+): (\S+)", printed))
         self.b.must("etcdctl --endpoints {endpoint} --cacert {cafile} --cert {certfile} --key {keyfile} put k v"
                     .format(**flags))
 
