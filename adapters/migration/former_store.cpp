@@ -42,7 +42,7 @@ fs::path FormerStore::database_of(const std::string& place) {
 
 FormerStore::FormerStore(const std::string& place) : database_(without_links(database_of(place))) {}
 
-// Only k3s has `name` there. A person who has gone back to SQLite has left the link.
+// Only k3s has `name` there. The way back to SQLite leaves the link.
 bool FormerStore::is_etcd() const {
     if (has_member(etcd_)) return present(etcd_ / "name");
     return leads_nowhere(etcd_ / "member") && has_member(kept_etcd_) &&

@@ -75,7 +75,7 @@ class Distributions(unittest.TestCase):
     def assert_is_found(self, name):
         checked = quorate("check", "--output", "json")
         self.assertIn(f"the etcd of {name}:", checked.stderr)
-        # etcd 3.5 tells its quota only in its metrics.
+        # etcd 3.5 has its quota only in its metrics.
         self.assertIn("space", [finding["check"] for finding in json.loads(checked.stdout)["findings"]])
         self.assertIn("/full/", run(PROGRAM, "usage"))
         backup = self.start(PROGRAM, "backup", "follow", "file:///var/lib/store")
@@ -102,7 +102,7 @@ class Distributions(unittest.TestCase):
 
     def test_k0s_is_read_as_the_owner_of_its_keys(self):
         self.start_etcd("/var/lib/k0s/etcd", "/var/lib/k0s/pki/etcd", "ca", ("server",))
-        run("sh", "-ec", "chmod 755 k0s; chown nobody store k0s/pki/etcd k0s/pki/etcd/server.*")
+        run("sh", "-ec", "chmod 755 k0s; chown daemon store k0s/pki/etcd k0s/pki/etcd/server.*")
         self.assert_is_found("k0s")
         self.assertEqual(run("find", "store", "-user", "root"), "")
 
