@@ -88,7 +88,7 @@ bool kubeadm_is_to_manage_etcd(const ServerAdoptionFacts& facts) {
     return owner_has_it_back(facts) && facts.pod && facts.pod->is_last_agent &&
            !facts.pod->is_declared && !(facts.has_failed && facts.is_forced);
 }
-bool kubeadm_cannot_be_told(const ServerAdoptionFacts& facts) {
+bool declaration_has_failed(const ServerAdoptionFacts& facts) {
     return (kubeadm_is_to_manage_etcd(facts) || kubeadm_may_manage_it_again(facts)) &&
            facts.has_failed;
 }
@@ -114,12 +114,12 @@ struct ServerAdoptionRow {
 
 // clang-format off
 constexpr ServerAdoptionRow server_adoption_rows[] = {
-    {kubeadm_cannot_be_told,        {ServerAdoptionStep::give_up,       "the member has changed hands, and kubeadm's configuration may not say so"}},
-    {kubeadm_may_manage_it_again,   {ServerAdoptionStep::declare,       "tells kubeadm that etcd is external"}},
+    {declaration_has_failed,        {ServerAdoptionStep::give_up,       "the member has changed hands, and kubeadm's configuration may not say so"}},
+    {kubeadm_may_manage_it_again,   {ServerAdoptionStep::declare,       "writes to kubeadm-config that etcd is external"}},
     {adopted_member_serves,         {ServerAdoptionStep::finish,        "the member serves under its agent"}},
     {adopted_member_has_failed,     {ServerAdoptionStep::give_up,       "the member is adopted, and does not serve"}},
     {adopted_member_runs,           {ServerAdoptionStep::wait,          "waits for the member to serve"}},
-    {kubeadm_is_to_manage_etcd,     {ServerAdoptionStep::declare,       "tells kubeadm that etcd is local again"}},
+    {kubeadm_is_to_manage_etcd,     {ServerAdoptionStep::declare,       "writes to kubeadm-config that etcd is local again"}},
     {owner_has_it_back,             {ServerAdoptionStep::finish,        "the unit starts etcd itself again"}},
     {claimed_adoption_has_failed,   {ServerAdoptionStep::go_back,       "the member was not adopted; gives it back"}},
     {handover_has_failed,           {ServerAdoptionStep::give_up,       "the member could not change hands"}},
@@ -128,7 +128,7 @@ constexpr ServerAdoptionRow server_adoption_rows[] = {
     {manifest_is_back,              {ServerAdoptionStep::configure,     "takes the manifest from the kubelet again"}},
     {snapshot_is_missing,           {ServerAdoptionStep::take_snapshot, "takes a snapshot, and compares it with the member"}},
     {restart_could_cost_the_quorum, {ServerAdoptionStep::wait,          "waits for all other members to serve"}},
-    {kubeadm_still_manages_etcd,    {ServerAdoptionStep::declare,       "tells kubeadm that etcd is external"}},
+    {kubeadm_still_manages_etcd,    {ServerAdoptionStep::declare,       "writes to kubeadm-config that etcd is external"}},
     {agent_runs_in_the_owners_unit, {ServerAdoptionStep::configure,     "changes what starts etcd"}},
     {handover_is_unclaimed,         {ServerAdoptionStep::claim,         "writes to the record that this member changes hands"}},
     {record_needs_this_agent,       {ServerAdoptionStep::wait,          "waits for another agent to take over the record"}},

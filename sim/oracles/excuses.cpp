@@ -147,7 +147,7 @@ constexpr ExcuseRow excuses[] = {
      "when all members are adopted"},
     {Excuse::overdue_lock_out, ExcuseKind::excuse, "S23",
      "a lock-out that has waited half of `unresponsive_after` restarts members that the quorum "
-     "needs, one at a time. No agent can tell a fault of etcd from one that a thief causes",
+     "needs, one at a time. To an agent, a fault of etcd looks like one that a thief causes",
      "with that rolling restart"},
     {Excuse::another_history, ExcuseKind::gap, "L1 L7",
      "after a majority of the volumes went back without a witness, a voter that had the later "
