@@ -115,10 +115,14 @@ class RequestReader {
     // the request is not complete yet.
     std::optional<std::variant<Call, Page>> take(std::string& received, Call call) {
         boost::system::error_code error;
-        while (!received.empty() && !parser_.is_done() && !error)
-            received.erase(0, parser_.put(boost::asio::buffer(received), error));
-        // Beast's limits do not cover the line before a chunk, or the fields after the last one.
-        if (error == beast::error::need_more && received.size() > head_bytes_max)
+        while (!received.empty() && !parser_.is_done() && !error) {
+            const std::size_t taken = parser_.put(boost::asio::buffer(received), error);
+            received.erase(0, taken);
+            bytes_taken_ += taken;
+        }
+        // Beast's limits do not cover the lines before chunks, or the fields after the last one.
+        if ((error == beast::error::need_more && received.size() > head_bytes_max) ||
+            bytes_taken_ > head_bytes_max + body_max_)
             error = beast::error::header_limit;
         if (error && error != beast::error::need_more) return refusal(error);
         if (!parser_.is_done()) return std::nullopt;
@@ -143,6 +147,7 @@ class RequestReader {
 
     const Serving& serving_;
     const std::size_t body_max_;
+    std::size_t bytes_taken_ = 0;
     beast::request_parser<beast::string_body> parser_;
 };
 

@@ -133,6 +133,23 @@ void take_alert(const SSL* connection, int where, int alert) {
     if ((alert & 0xff) == SSL_AD_UNSUPPORTED_CERTIFICATE) judge->expected_an_agent();
 }
 
+long fail_reads(BIO* socket, int operation, const char*, std::size_t, int, long, int result,
+                std::size_t*) {
+    if (operation != BIO_CB_READ) return result;
+    BIO_clear_retry_flags(socket);
+    return -1;
+}
+
+// No server and no agent sends these. SSL_read() takes any number of them without returning, so
+// the other end could hold a thread for as long as it sends.
+void end_at_message_after_handshake(int is_sent, int, int content_type, const void* message,
+                                    std::size_t size, SSL* connection, void*) {
+    if (is_sent != 0 || content_type != SSL3_RT_HANDSHAKE || size == 0) return;
+    const int type = *static_cast<const unsigned char*>(message);
+    if (type == SSL3_MT_KEY_UPDATE || type == SSL3_MT_NEWSESSION_TICKET)
+        BIO_set_callback_ex(SSL_get_rbio(connection), fail_reads);
+}
+
 }  // namespace
 
 std::optional<Distrust> distrust(const std::string& chain, const std::string& ca, End end) {
@@ -180,6 +197,7 @@ void equip(ssl_ctx_st* context, const Pem& pem, const Judge& judge) {
     SSL_CTX_set_cert_verify_callback(context, verify, by);
     SSL_CTX_set_ex_data(context, index_of_judge(), by);
     SSL_CTX_set_info_callback(context, take_alert);
+    SSL_CTX_set_msg_callback(context, end_at_message_after_handshake);
     ERR_clear_error();
 }
 

@@ -220,6 +220,11 @@ TEST_F(Hostile, AChunkLineWithoutEndIsRefused) {
     EXPECT_EQ(status_of(chunked + std::string(9'000, '0')), "431");
 }
 
+TEST_F(Hostile, ChunkLinesCountWithTheHead) {
+    const std::string filler(5'000, 'x');
+    EXPECT_EQ(status_of(filler + chunked + "0;" + filler + "\r\n\r\n"), "431");
+}
+
 TEST_F(Served, ARequestThatDoesNotEndIsGivenUp) {
     serve([](std::string_view) { return Page{200, "ok\n"}; }, little);
     boost::asio::io_context clients;

@@ -480,6 +480,24 @@ TEST_F(Peer, HandshakesThatNeverEndKeepNoAgentOut) {
 }
 
 // A request of another kind, or from another release.
+TEST_F(Peer, AKeyUpdateEndsTheConnection) {
+    serve();
+    const std::shared_ptr<SSL_CTX> context(SSL_CTX_new(TLS_client_method()), SSL_CTX_free);
+    SSL_CTX_use_certificate_chain_file(context.get(), files("agent-1").cert.c_str());
+    SSL_CTX_use_PrivateKey_file(context.get(), files("agent-1").key.c_str(), SSL_FILETYPE_PEM);
+    for (const bool updates : {false, true}) {
+        boost::asio::ip::tcp::socket socket(boost::asio::system_executor{});
+        socket.connect({boost::asio::ip::address_v4::loopback(), address->port});
+        const std::shared_ptr<SSL> tls(SSL_new(context.get()), SSL_free);
+        SSL_set_fd(tls.get(), socket.native_handle());
+        ASSERT_EQ(SSL_connect(tls.get()), 1);
+        if (updates) SSL_key_update(tls.get(), SSL_KEY_UPDATE_NOT_REQUESTED);
+        std::string text = "GET / HTTP/1.1\r\n\r\n";
+        SSL_write(tls.get(), text.data(), static_cast<int>(text.size()));
+        EXPECT_EQ(SSL_read(tls.get(), text.data(), 1) > 0, !updates);
+    }
+}
+
 TEST_F(Peer, WhatIsNoReportIsRefused) {
     serve();
     const Judge credulous{[](const Shown&) { return true; }};
