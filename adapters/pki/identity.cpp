@@ -22,7 +22,11 @@ struct quorate::JsonFields<quorate::pki::ClusterIdentity> {
 
 namespace quorate::pki {
 
-std::string identity_text(const ClusterIdentity& identity) {
+Result<std::string> identity_text(ClusterIdentity identity) {
+    Ca& ca = identity.ca;
+    if (ca.lock_out != 0 && stage_of(ca) == Stage::next_is_trusted)
+        ca = QUORATE_TRY(sign_by_next(ca));
+    if (ca.lock_out != 0) ca = QUORATE_TRY(forget_former(ca));
     return json_lines(quorate::encoded(identity)) + "\n";
 }
 

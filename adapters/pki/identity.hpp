@@ -19,8 +19,9 @@ struct ClusterIdentity {
     std::map<std::string, std::string> secrets = {};
 };
 
-// The same identity always gives the same text.
-std::string identity_text(const ClusterIdentity& identity);
+// The same identity always gives the same text. During a lock-out it has the CA as that will leave
+// it, so that no cluster which begins from this text trusts a stolen one.
+Result<std::string> identity_text(ClusterIdentity identity);
 // Refused: the text is not such an identity. `where`: for errors.
 Result<ClusterIdentity> parse_identity(const std::string& text, const std::string& where);
 

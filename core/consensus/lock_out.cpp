@@ -93,8 +93,9 @@ std::optional<Refused> check_votes_follow_list(const LockOut& change, const KeyL
         return std::nullopt;
     return Refused{
         Refusal::precondition,
-        "the servers that stay lack a majority of the votes; wait until all have joined. "
-        "If they have, the untrusted machine has changed the votes: restore on new machines"};
+        "the servers that stay lack a majority of the votes; block the untrusted machine in a "
+        "firewall, since it can remove their members, and wait until all members vote. If they "
+        "do, that machine has changed the votes: restore on new machines"};
 }
 
 std::optional<Refused> check_all_answer(const KeyList& staying, const AcceptorSet& answering,
@@ -109,8 +110,8 @@ std::optional<Refused> check_all_answer(const KeyList& staying, const AcceptorSe
         return Refused{
             Refusal::precondition,
             "no answer from server " + names +
-                ", which would go on trusting the old keys; start it, or add its name to "
-                "this command and let it join again later"};
+                ", which would go on trusting the old keys; start it. Or add its name to "
+                "this command, and reinstall its system before it has a network again"};
     // The servers that stay would count on a vote that is gone, and refuse those that they need.
     for (const auto& [replica, server] : state.servers)
         for (const AcceptorSet* set : {&accepted.acceptors, &accepted.former})

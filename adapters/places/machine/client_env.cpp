@@ -26,6 +26,10 @@ Result<void> turn_link(const std::filesystem::path& link, const std::filesystem:
 
 Result<void> write_client_env(const Layout& layout, const std::optional<etcd::Tls>& tls,
                               const std::string& urls) {
+    // Other servers have named these addresses, and a shell runs this file.
+    if (urls.find_first_of("'\n") != std::string::npos)
+        return refused("is not written: an address has a quote or a line break",
+                       layout.client_env());
     std::string text = "# For etcdctl: source this file in a shell.\n";
     text +=
         "# Some commands need a single endpoint. Override ETCDCTL_ENDPOINTS; --endpoints would "

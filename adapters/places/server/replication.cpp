@@ -24,6 +24,12 @@ bool is_valid(const consensus::Greeting& greeting) {
            (greeting.address.empty() || as_address(greeting.address) == greeting.address);
 }
 
+bool is_valid(const consensus::Receipt& receipt) {
+    for (const auto& [replica, address] : receipt.working)
+        if (!address.empty() && as_address(address) != address) return false;
+    return is_valid(receipt.from);
+}
+
 }  // namespace
 
 // One thread for each other server, so that one which hangs delays no other, and one that seeks.
@@ -302,7 +308,7 @@ consensus::Receipt Replication::receipt_for(const consensus::Greeting& caller,
 void Replication::take_receipt(const Result<std::string>& answer, const OtherServer& from,
                                const std::string& address) {
     const auto receipt = wire::decode_body<consensus::Receipt>(answer.value_or(""));
-    if (!receipt || !is_valid(receipt->from) || receipt->from.boot == boot_ ||
+    if (!receipt || !is_valid(*receipt) || receipt->from.boot == boot_ ||
         receipt->from.server.replica != from.replica)
         return;
     // The other end can hold its answer back until after its key was refused.

@@ -58,6 +58,10 @@ spec:
       message: {{ $agents }} may change no pod's address
       reason: Forbidden
     - expression: >-
+        variables.kind != 'pods' || object.metadata.?annotations.orValue({}) == oldObject.metadata.?annotations.orValue({})
+      message: {{ $agents }} may change no pod's annotations
+      reason: Forbidden
+    - expression: >-
         object.metadata.?finalizers.orValue([]).all(one, oldObject != null && one in oldObject.metadata.?finalizers.orValue([])) &&
         (variables.isFromBackup || !object.?immutable.orValue(false))
       message: {{ $agents }} may make no object immutable, and add no finalizer

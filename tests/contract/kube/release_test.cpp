@@ -229,6 +229,8 @@ TEST_F(AgentsRights, LetThemSetNeitherTheLabelsOfOthersNorAnOwner) {
     EXPECT_THAT(patch_status(R"({"status": {"podIP": "10.0.0.9"}})"), HasSubstr("address"));
     EXPECT_THAT(patch_status(R"({"metadata": {"labels": {"release": null}}})"),
                 HasSubstr("own labels"));
+    EXPECT_THAT(patch_status(R"({"metadata": {"annotations": {"a.b/c": "d"}}})"),
+                HasSubstr("annotations"));
 }
 
 // --- Client Secrets ------------------------------------------------------------------------------

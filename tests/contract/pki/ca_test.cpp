@@ -7,6 +7,7 @@
 #include <filesystem>
 
 #include "adapters/pki/ca_rotation.hpp"
+#include "adapters/pki/identity.hpp"
 #include "adapters/pki/pki.hpp"
 #include "adapters/pki/x509.hpp"
 #include "tests/support/temp_dir.hpp"
@@ -37,6 +38,17 @@ TEST(NextCa, IsTrustedWhateverFollowsTheCertificates) {
         Ca ca = make_ca().value();
         ca.certificates += junk;
         EXPECT_EQ(stage_of(trust_next_for_lock_out(ca, 1).value()), Stage::next_is_trusted) << junk;
+    }
+}
+
+TEST(IdentityInABackup, HasOnlyTheNewCaDuringALockOut) {
+    const Ca stolen = make_ca().value();
+    const Ca trusting = trust_next_for_lock_out(stolen, 1).value();
+    for (const Ca& ca : {trusting, sign_by_next(trusting).value()}) {
+        const Ca stored = parse_identity(identity_text({ca}).value(), "backup").value().ca;
+        EXPECT_THAT(fingerprints_in(stored.certificates),
+                    testing::ElementsAre(fingerprints_in(trusting.certificates).back()));
+        EXPECT_EQ(stored.key, trusting.next_key);
     }
 }
 

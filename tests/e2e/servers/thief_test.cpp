@@ -7,12 +7,14 @@
 #include <thread>
 
 #include "adapters/pki/signing_key.hpp"
+#include "adapters/places/machine/client_env.hpp"
 #include "adapters/places/server/shared_files.hpp"
 #include "adapters/process/pid_file.hpp"
 #include "adapters/servers/local_files.hpp"
 #include "adapters/servers/network.hpp"
 #include "tests/e2e/servers/machines.hpp"
 #include "tests/support/environment.hpp"
+#include "tests/support/temp_dir.hpp"
 
 namespace quorate::e2e {
 namespace {
@@ -112,6 +114,7 @@ TEST_F(RobbedServers, LockOutAMachineThatKeepsCalling) {
 
     EXPECT_THAT(text_of(dir() / "command.log"), HasSubstr("new secrets: a at " + at('a').address() +
                                                           ", b at " + at('b').address() + "."));
+    EXPECT_THAT(text_of(dir() / "command.log"), HasSubstr("Reinstall the system of each removed"));
 
     await_steady("ab");
     expect_all_replaced(before, at('b'));
@@ -126,6 +129,14 @@ TEST_F(RobbedServers, LockOutAMachineThatKeepsCalling) {
     join(d, at('b'));
     await_steady("abd");
     expect_no_write_lost();
+}
+
+TEST(ClientEnv, TakesNoCommandFromAnAddress) {
+    const test::TempDir dir;
+    const machine::Layout layout(dir.path());
+    for (const char* urls : {"https://x';id;':2379", "https://x\nid\n:2379"})
+        EXPECT_FALSE(machine::write_client_env(layout, std::nullopt, urls)) << urls;
+    EXPECT_TRUE(machine::write_client_env(layout, std::nullopt, "https://[::1]:2379"));
 }
 
 TEST_F(LongRobbedServers, GiveARemovedServerNoSecretAndNameIt) {

@@ -740,6 +740,10 @@ spec:
       message: the agents of ns/q may change no pod's address
       reason: Forbidden
     - expression: >-
+        variables.kind != 'pods' || object.metadata.?annotations.orValue({}) == oldObject.metadata.?annotations.orValue({})
+      message: the agents of ns/q may change no pod's annotations
+      reason: Forbidden
+    - expression: >-
         object.metadata.?finalizers.orValue([]).all(one, oldObject != null && one in oldObject.metadata.?finalizers.orValue([])) &&
         (variables.isFromBackup || !object.?immutable.orValue(false))
       message: the agents of ns/q may make no object immutable, and add no finalizer

@@ -85,6 +85,9 @@ class CaDirectory final : public CaStore {
             "- A thief that has already acted as one of these servers can outlast a lock-out. If "
             "one may have "
             "reached them, restore on new machines; see docs/security.md.\n";
+        text +=
+            "- Reinstall the system of each removed machine before it has a network again, also of "
+            "one that was only off: it still trusts the thief.\n";
         if (present(layout_.adopted_members()))
             text +=
                 "- etcd has your own certificates, which Quorate does not change. Until you "
