@@ -85,7 +85,7 @@ class WithK3s(WithMachines):
 
     def step(self, server, line):
         print(f"{server.name}$ {line}", flush=True)
-        serving = "quorate wait --timeout 4m" if "client add" in line or "migrate back" in line else "true"
+        serving = "quorate wait --timeout 4m" if "migrate back" in line else "true"
         server.must(serving)
         server.must(line)
         if "enable --now k3s" in line:  # the unit of k3s waits for that itself
@@ -111,8 +111,13 @@ class WithK3s(WithMachines):
         for server in (self.b, self.c):
             self.step(server, join)
         self.follow("## Connect k3s", self.servers)
-        self.follow("Then start it", self.servers)
+        self.follow("start it, on a first", self.servers)
         self.assert_runs_on_quorate()
+
+    def go_back(self):
+        self.follow("## The way back", self.servers)
+        self.follow("### Back to SQLite")
+        self.check_and_write("back")
 
     def in_quorate(self, words):
         return self.a.must(f"sudo -u quorate sh -c '. /var/lib/quorate/client.env; etcdctl --command-timeout 1m {words}'")
@@ -149,7 +154,31 @@ class WithK3s(WithMachines):
             self.a.boot()
             if is_closed:
                 self.assert_k3s_fails(self.a, complaint)
+            if kill.startswith("rename:"):
+                self.assert_refused(self.a, "quorate server install", "a command that has not ended")
         return self.a.must(FOUND)
+
+
+class FromEmptyMachines(WithK3s):
+    def test_in_through_a_restore_and_back_to_sqlite(self):
+        join = invitation_in(self.a.must(commands_in(PAGE, "## From empty machines")[0][3:]))
+        connect = "\n".join(commands_in(PAGE, "## Connect k3s"))
+        settings = "/etc/rancher/k3s/config.yaml.d/quorate.yaml"
+        self.assertNotEqual(self.b.attempt(connect).returncode, 0)
+        self.b.must(f"test ! -e {settings}")
+        for server in (self.b, self.c):
+            server.must(join)
+        self.a.must(connect)
+        self.start_k3s(self.a)
+        self.check_and_write("first")
+        self.assertEqual(self.a.must("for pid in $(pgrep --exact 'etcd|quorate'); do cat /proc/$pid/oom_score_adj; done"
+                                     " | sort -u"), self.a.must("choom -n -999 cat /proc/self/oom_score_adj || echo 0"))
+
+        self.a.must("install -d -o quorate /srv/backup; quorate backup create file:///srv/backup")
+        self.a.must(f"{OBJECTS}/first --request DELETE")
+        self.a.must("quorate restore apply --approve " + plan_id_in(self.a.must("quorate restore plan file:///srv/backup")))
+        self.await_while_k3s_runs(self.a, f"{OBJECTS}?resourceVersion=0 | grep first")
+        self.go_back()
 
 
 class FromSqlite(WithK3s):
@@ -157,11 +186,6 @@ class FromSqlite(WithK3s):
         super().setUp()
         self.start_k3s(self.a)
         self.check_and_write("first")
-
-    def go_back(self):
-        self.follow("## The way back", self.servers)
-        self.follow("### Back to SQLite")
-        self.check_and_write("back")
 
     def test_in_and_back_and_in_again(self):
         self.move_in("## From SQLite")
@@ -195,6 +219,9 @@ class FromSqlite(WithK3s):
     def test_no_kill_and_no_second_attempt_gives_an_empty_or_an_old_store(self):
         self.assert_refused(self.a, FOUND, "is in use by kine")
         self.a.must(f"systemctl disable --now k3s; test -s {DB}/state.db-wal")
+        self.a.must(f"chown daemon {DB}")
+        self.assert_refused(self.a, FOUND, "user daemon can change")
+        self.a.must(f"chown root {DB}")
         # It fails after the store is closed, and opens it again.
         self.assertIn("quota", self.a.attempt(FOUND + " --set etcd_arguments=--quota-backend-bytes=4096").stderr)
         self.a.must(f"test ! -e {DB}/state.db-wal")

@@ -105,6 +105,18 @@ Result<FileDescriptor> close_and_copy_store(const ServerArguments& arguments) {
 
 }  // namespace
 
+Result<void> check_root_may_write(const std::string& place) {
+    if (::geteuid() != 0) return {};
+    const uid_t caller = caller_of_sudo().value_or(SystemUser{}).user;
+    for (const struct stat& entry : walk_path(FormerStore::database_of(place)).entries)
+        if (entry.st_uid != 0 && entry.st_uid != caller && !S_ISREG(entry.st_mode))
+            return refused("user " + name_of_user(entry.st_uid) +
+                               " can change where this path leads, so root does not write there; "
+                               "stop the store, and move it to a directory of root",
+                           place);
+    return {};
+}
+
 Result<void> settle_former_store(const ServerArguments& arguments, const machine::Layout& layout) {
     const std::string& place = arguments.datastore;
     if (place.empty()) return {};
@@ -123,6 +135,7 @@ Result<void> settle_former_store(const ServerArguments& arguments, const machine
     facts.copied = QUORATE_TRY(parse_log_end(arguments.replaces));
 
     const HeldStore store(place);
+    QUORATE_TRY(check_root_may_write(place));
     if (::access(store->folder().c_str(), X_OK) != 0 && errno == EACCES)
         return failed("read", errno, store->folder());
     const std::filesystem::path data = store->data();
@@ -245,7 +258,9 @@ Result<void> check_no_store_is_overlooked(const ServerArguments& arguments,
         const auto door = servers::parse_door(named, usual);
         return !door || door->port != usual;
     };
-    if (!arguments.datastore.empty() || has_server(layout) || awaits_rejoining(layout) ||
+    // A server that is not installed yet may be that of a command which was killed.
+    if (!arguments.datastore.empty() || (has_server(layout) && is_installed(layout)) ||
+        awaits_rejoining(layout) ||
         (arguments.port_base != 0 && arguments.port_base != servers::default_port_base) ||
         std::ranges::any_of(arguments.options.doors, is_elsewhere))
         return {};

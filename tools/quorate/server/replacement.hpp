@@ -8,6 +8,10 @@
 
 namespace quorate::cli {
 
+// Refused: the process is root, and a directory or link on the way to the store belongs to another
+// user than root and the caller of sudo.
+Result<void> check_root_may_write(const std::string& place);
+
 // Call it before and after the machine becomes a server. Fails with what forbids that.
 Result<void> settle_former_store(const ServerArguments& arguments, const machine::Layout& layout);
 

@@ -25,6 +25,7 @@
 #include "tools/quorate/remote/last_words.hpp"
 #include "tools/quorate/remote/operation.hpp"
 #include "tools/quorate/server/migration.hpp"
+#include "tools/quorate/server/replacement.hpp"
 #include "tools/quorate/verbs/migrate_plan.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
@@ -393,6 +394,7 @@ Result<void> reopen(const MigrateArguments& arguments) {
                 "is closed to the user of this server; to go back to it, first run sudo quorate "
                 "server uninstall",
                 place);
+        QUORATE_TRY(as_input(check_root_may_write(place)));
         QUORATE_TRY(store.reopen());
     }
     std::error_code error;
