@@ -2,6 +2,8 @@
 
 The images hold only links to the programs, which the pods mount. That of etcd holds its programs.
 There is no network for pods, so kubeadm's add-ons and its preflight checks are left out.
+
+usage: kubeadm_nodes.py ROOT QUORATE    makes the files of a node for tests/history, and prints where
 """
 
 import http.client
@@ -72,7 +74,7 @@ WantedBy=multi-user.target
 
 
 def programs_and_images():
-    """A directory in the cache with VERSION/bin/kubeadm and the like, and images/*.tar."""
+    """A directory in the cache with VERSION/bin/kubeadm and the like, images/*.tar, and node/: what a new node has."""
     cache = subprocess.check_output([ROOT / "tools/kube-versions", "--dir"], text=True).strip()
     return pathlib.Path(cache).parent / "kubeadm"
 
@@ -95,7 +97,12 @@ def make_programs_and_images():
         for name in COMPONENTS.values():
             script += (f"rm $tree/bin/*; ln -s /opt/kubernetes/{version}/bin/{name} $tree/bin;"
                        f"image {name}:v{version} $tree [] {name}-{version}.tar;")
-    run("bash", "-ec", script + "rm -r $tree")
+    run("bash", "-ec", script + f"rm -r $tree; mkdir -p ../node; ln -sfn ../{OLD}/bin ../node/bin")
+    for path, text in {"etc/containerd/before": BEFORE_CONTAINERD, "etc/containerd/config.toml": CONTAINERD,
+                       "etc/systemd/system/containerd.service": CONTAINERD_UNIT,
+                       "etc/systemd/system/kubelet.service": KUBELET_UNIT, "kubeadm.yaml": configuration()}.items():
+        (home / "node" / path).parent.mkdir(parents=True, exist_ok=True)
+        (home / "node" / path).write_text(text)
 
 
 def configuration():
@@ -114,7 +121,10 @@ def configuration():
         {"apiVersion": "kubelet.config.k8s.io/v1beta1", "kind": "KubeletConfiguration", "cgroupDriver": "cgroupfs",
          "failSwapOn": False, "cgroupsPerQOS": False,
          "enforceNodeAllocatable": ["none"], "imageGCHighThresholdPercent": 100, "resolvConf": "/dev/null",
-         "evictionHard": {"nodefs.available": "0%"}}))
+         "evictionHard": {"nodefs.available": "0%"},
+         # By default a program that has lost etcd for a while may then wait five minutes for its start.
+         "crashLoopBackOff": {"maxContainerRestartPeriod": "2s"},
+         "featureGates": {"KubeletCrashLoopBackOffMax": True}}))
 
 
 def printed_command(output):
@@ -132,10 +142,7 @@ class Node(Machine):
                 self.groups.append(own / self.groups[0].name)
         for debians in ("usr/lib/systemd/system/etcd.service", "etc/init.d/etcd"):
             (self.root / debians).unlink(missing_ok=True)
-        self.write("/etc/containerd/before", BEFORE_CONTAINERD)
-        self.write("/etc/containerd/config.toml", CONTAINERD)
-        self.write("/etc/systemd/system/containerd.service", CONTAINERD_UNIT)
-        self.write("/etc/systemd/system/kubelet.service", KUBELET_UNIT)
+        shutil.copytree(programs_and_images() / "node/etc", self.root / "etc", dirs_exist_ok=True)
 
     def file(self, path):
         return self.root / path.lstrip("/")
@@ -320,3 +327,8 @@ def main():
     if os.getpid() != 1:
         make_programs_and_images()
     systemd_test.main()
+
+
+if __name__ == "__main__":
+    make_programs_and_images()
+    print(programs_and_images())

@@ -33,6 +33,10 @@ test('history-laws-long', history,
   args: ['--laws', '-seed', '0', '-rounds', '50'],
   env: laws_env, depends: [quorate, shifted_clock],
   suite: ['history', 'long'], is_parallel: false, timeout: 28800)
+test('history-laws-kubeadm-long', history,
+  args: ['--laws', '-places', 'kubeadm', '-seed', '0', '-rounds', '15'],
+  env: laws_env, depends: [quorate, shifted_clock],
+  suite: ['history', 'long'], is_parallel: false, timeout: 28800)
 test('history-laws-pods-long', history,
   args: ['--laws', '--pods', '-seed', '0', '-rounds', '25'],
   env: laws_env, depends: quorate,

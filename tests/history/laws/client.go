@@ -83,8 +83,10 @@ func (c *Client) close() {
 	}
 }
 
-// commit tries one machine, and after a failure takes the next. The caller has the turn.
-func (c *Client) commit(writes []Write, options ...etcd.OpOption) bool {
+func (c *Client) send(m *Machine, writes []Write, options []etcd.OpOption) (revision int64, err error) {
+	if c.usesAPI() {
+		return c.createConfigMap(m, writes[0])
+	}
 	var operations []etcd.Op
 	for _, w := range writes {
 		if w.deleted {
@@ -95,14 +97,22 @@ func (c *Client) commit(writes []Write, options ...etcd.OpOption) bool {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), requestTime)
 	defer cancel()
-	answer, err := c.of(c.site.machines[c.last]).Txn(ctx).Then(operations...).Commit()
+	answer, err := c.of(m).Txn(ctx).Then(operations...).Commit()
+	if err != nil {
+		return 0, err
+	}
+	return answer.Header.Revision, nil
+}
+
+// commit tries one machine, and after a failure takes the next. The caller has the turn.
+func (c *Client) commit(writes []Write, options ...etcd.OpOption) bool {
+	revision, err := c.send(c.site.machines[c.last], writes, options)
 	if err != nil {
 		c.last = (c.last + 1) % strings.Index(machineNames, "e")
 		return false
 	}
 	c.mutex.Lock()
 	defer c.mutex.Unlock()
-	revision := answer.Header.Revision
 	// A deletion that is repeated makes no revision.
 	if revision <= c.highest && !writes[0].deleted && c.wentBack == "" {
 		c.wentBack = fmt.Sprintf("a write got revision %d after one had got %d", revision, c.highest)
@@ -189,6 +199,9 @@ func (c *Client) giveUp(isNamed func(Write) bool) {
 
 // read is linearizable, so it succeeds only through a voter that has a quorum.
 func (c *Client) read(m *Machine, options ...etcd.OpOption) (map[string]string, error) {
+	if c.usesAPI() {
+		return c.listConfigMaps(m)
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), 2*requestTime)
 	defer cancel()
 	answer, err := c.of(m).Get(ctx, keyPrefix, options...)

@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -128,7 +129,15 @@ func (m *Machine) groups() (groups []string) {
 		fields := strings.SplitN(strings.TrimSpace(line), ":", 3)
 		own[fields[1]] = fields[2]
 	}
-	for _, place := range [][2]string{{"systemd", "name=systemd"}, {"unified", ""}, {"", ""}} {
+	var hierarchies [][2]string
+	if m.isNode() { // containers need all controllers
+		for _, controller := range slices.Sorted(maps.Keys(own)) {
+			if controller != "" {
+				hierarchies = append(hierarchies, [2]string{controller, controller})
+			}
+		}
+	}
+	for _, place := range append(hierarchies, [][2]string{{"systemd", "name=systemd"}, {"unified", ""}, {"", ""}}...) {
 		parent := filepath.Join("/sys/fs/cgroup", place[0], own[place[1]])
 		if _, err := os.Stat(filepath.Join(parent, "cgroup.procs")); err == nil {
 			groups = append(groups, filepath.Join(parent, filepath.Base(m.site.options.work)+"-"+m.name))
@@ -136,6 +145,8 @@ func (m *Machine) groups() (groups []string) {
 	}
 	return groups
 }
+
+func (m *Machine) isNode() bool { return m.site.place == places[kubeadm] }
 
 func (m *Machine) boot() { bootTogether([]*Machine{m}) }
 
@@ -156,14 +167,23 @@ func (m *Machine) powerOn() {
 	}
 	enter := ""
 	for _, group := range m.groups() {
-		enter += fmt.Sprintf("mkdir %[1]s; echo $$ >%[1]s/cgroup.procs; ", group)
+		enter += "mkdir " + group + "; cd " + group + "; "
+		if strings.Contains(group, "/cpuset/") { // no process can enter one that is empty
+			enter += "cat ../cpuset.cpus >cpuset.cpus; cat ../cpuset.mems >cpuset.mems; "
+		}
+		enter += "echo $$ >cgroup.procs; cd /; "
+	}
+	var rights []string
+	if m.isNode() {
+		rights = []string{"--capability=all", "--system-call-filter=@keyring bpf",
+			"--bind-ro=" + m.site.options.kubeadm + ":/opt/kubernetes"}
 	}
 	console := must(os.Create(m.dir + ".console"))
 	defer console.Close()
-	m.container = exec.Command("sh", "-ec", enter+`exec "$@"`, "sh", "systemd-nspawn", "--boot",
+	m.container = exec.Command("sh", slices.Concat([]string{"-ec", enter + `exec "$@"`, "sh", "systemd-nspawn", "--boot",
 		"--register=no", "--keep-unit", "--console=pipe", "--resolv-conf=off", "--timezone=off",
 		"--link-journal=no", "--machine", m.name, "--directory", m.path(""),
-		"--network-namespace-path=/run/netns/"+m.name, "--", "--unit=multi-user.target")
+		"--network-namespace-path=/run/netns/" + m.name}, rights, []string{"--", "--unit=multi-user.target"})...)
 	m.container.Stdout, m.container.Stderr = console, console
 	check(m.container.Start())
 }

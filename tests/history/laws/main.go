@@ -22,6 +22,7 @@ type Options struct {
 	releases              []string // an older etcd, the one that runs, and a newer one
 	work                  string
 	checkout              string // set only inside the Kubernetes of tools/e2e-kube
+	kubeadm               string // the directory that tests/deploy/kubeadm_nodes.py makes
 	seed                  int64
 	first, rounds, reduce int
 	plans, places         []string
@@ -40,6 +41,7 @@ func parseOptions() Options {
 	releases := flag.String("etcd", "", "three etcd programs, the oldest first; the cluster runs the second")
 	flag.StringVar(&o.work, "work", "", "an empty directory")
 	flag.StringVar(&o.checkout, "checkout", "", "for pods: the directory with the chart and tools/e2e-kube")
+	flag.StringVar(&o.kubeadm, "kubeadm", "", "for that place: the directory with its programs and images")
 	flag.Int64Var(&o.seed, "seed", 1, "seed of the random plans; 0 takes a fresh one")
 	flag.IntVar(&o.first, "first", 0, "plans of the seed to leave out, for runs that share them")
 	flag.IntVar(&o.rounds, "rounds", 1, "random rounds, each on a new cluster")

@@ -26,7 +26,7 @@ type Place interface {
 	found(machines []*Machine) error
 }
 
-var places = map[string]Place{"servers": Servers{}, "adopted": Adopted{}}
+var places = map[string]Place{"servers": Servers{}, "adopted": Adopted{}, kubeadm: Kubeadm{}}
 
 // Shorter than the defaults, so that a round takes a minute or two.
 var settings = []string{"unresponsive_after=30s", "quorum_lost_after=10s", "survivors_wait=5s",
@@ -158,6 +158,10 @@ func (Adopted) found(machines []*Machine) error {
 			return err
 		}
 	}
+	return adoptAll(machines)
+}
+
+func adoptAll(machines []*Machine) error {
 	var printed string
 	var err error
 	eventually(commandTime, time.Second, func() bool {

@@ -48,6 +48,9 @@ func parsePlan(text string) (Plan, error) {
 		return Plan{}, fmt.Errorf("%s is not PLACE/DATA/THINGS/PROBES", text)
 	}
 	p := Plan{parts[0], parts[1], parseItems(parts[2]), parseItems(parts[3])}
+	if p.place == kubeadm && p.data == "unusual" {
+		return p, fmt.Errorf("an API server takes no unusual data")
+	}
 	for _, item := range p.things {
 		if thingNamed(item.name) == nil || item.machines == "" || strings.Trim(item.machines, "abc") != "" {
 			return p, fmt.Errorf("%v is no thing on a, b or c; -list names the things", item)
@@ -126,6 +129,9 @@ func (g *Generator) addThing(p *Plan) {
 
 func (g *Generator) plan() Plan {
 	p := Plan{place: g.oneOf(g.places...), data: g.oneOf(kindsOfData...)}
+	if p.place == kubeadm && p.data == "unusual" {
+		p.data = "idle"
+	}
 	for range 1 + g.random.Intn(3) {
 		g.addThing(&p)
 	}

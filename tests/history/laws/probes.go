@@ -95,6 +95,9 @@ func (r *Round) checkBackup(m *Machine, store string, until time.Time) {
 	if err != nil {
 		r.fail(backupRestores, "on %s: %v", m.name, err)
 	}
+	if r.client.usesAPI() {
+		content = keysOfConfigMaps(content)
+	}
 	if missing := missingIn(content, r.client.acknowledged(), until); missing != "" {
 		r.fail(backupRestores, "on %s, %s: %s", m.name, missing, output)
 	}

@@ -31,6 +31,9 @@ func (t *Thing) fits(place string) bool {
 	if place == vcluster {
 		return t.fits(pods) && !t.needsOwnChart
 	}
+	if place == kubeadm && t.only != kubeadm {
+		return t.fits("adopted") && !slices.Contains(thingsUnfitForKubeadm, t.name)
+	}
 	return t.only == place || t.only == "" && (place != pods || t.alsoInPods)
 }
 
@@ -105,7 +108,7 @@ var things []*Thing
 // Not an initializer, because some things use the round, which looks things up.
 func init() {
 	things = slices.Concat(ofDisks(), ofClocks(), ofNames(), ofFirewalls(), ofCertificates(), ofEtcdctl(),
-		ofPackages(), ofCopies(), ofDrains(), ofAutoscalers(), ofSidecars(), ofLatentFaults(), ofPods())
+		ofPackages(), ofCopies(), ofDrains(), ofAutoscalers(), ofSidecars(), ofLatentFaults(), ofPods(), ofKubeadm())
 }
 
 func ofDisks() []*Thing {
