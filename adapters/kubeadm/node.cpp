@@ -98,6 +98,10 @@ Epoch epoch_of_control_plane() {
     return Epoch{static_cast<decltype(Epoch::value)>(std::strtoull(text.c_str(), nullptr, 10))};
 }
 
+Result<void> note_epoch_of_control_plane(Epoch epoch) {
+    return replace_file(epoch_file, std::to_string(epoch.value) + "\n");
+}
+
 // After SIGTERM an API server goes on feeding its watches from the old cache for up to a minute.
 Result<std::vector<std::string>> restart_control_plane(Epoch epoch) {
     std::vector<std::string> missed;
@@ -106,7 +110,7 @@ Result<std::vector<std::string>> restart_control_plane(Epoch epoch) {
         const auto pid = pod ? process_of(*pod) : std::nullopt;
         if (!pid || ::kill(*pid, SIGKILL) != 0) missed.push_back(name);
     }
-    QUORATE_TRY(replace_file(epoch_file, std::to_string(epoch.value) + "\n"));
+    QUORATE_TRY(note_epoch_of_control_plane(epoch));
     return missed;
 }
 

@@ -29,6 +29,7 @@ Result<void> issue_certificates(const MemberTemplate& from, const std::string& n
 
 // `known` of control_plane_is_stale().
 Epoch epoch_of_control_plane();
+Result<void> note_epoch_of_control_plane(Epoch epoch);
 // Kills the API server, the controller manager and the scheduler, which the kubelet starts again.
 // Returns the names of those whose process was not found.
 Result<std::vector<std::string>> restart_control_plane(Epoch epoch);

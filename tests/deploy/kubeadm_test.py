@@ -116,6 +116,15 @@ class OneNode(Adopted):
         self.assertIn("external:", self.cluster_configuration())
         self.assert_nothing_lost()
 
+    def test_gets_its_pod_back_if_the_unit_fails(self):
+        before = self.cluster_configuration()
+        self.a.write("/run/systemd/system/etcd.service.d/fails.conf", "[Service]\nExecStartPre=/bin/false\n")
+        done = self.a.attempt(printed_command(self.a.must("quorate adopt plan")))
+        self.assertIn("in its static pod again", done.stderr)
+        self.assert_is_given_back(self.a)
+        self.assertEqual(self.cluster_configuration(), before)
+        self.assert_nothing_lost()
+
     def test_refuses_what_it_cannot_take_over(self):
         a = self.a
         apply = printed_command(a.must("quorate adopt plan"))
@@ -126,13 +135,15 @@ class OneNode(Adopted):
                 (f"sed -i 's/^  securityContext:/&\\n    runAsUser: 7/' {MANIFEST}", "rootless"),
                 (f"cp {MANIFEST} {MANIFEST}.bak", "second manifest"),
                 ("sed -i 's|etcd-servers=|&https://b:2379,|' /etc/kubernetes/manifests/*", "its own node"),
+                ("mkdir -p /etc/quorate/kubeadm; touch /etc/quorate/kubeadm/was-reset", "kubeadm reset has ended"),
+                (f"sed -i 's|--cert-file=.*|--cert-file=/etc/ssl/etcd/node.pem|' {MANIFEST}", "Kubespray"),
                 ("rm /etc/kubernetes/admin.conf", "admin.conf: is missing"),
                 ("sed -i s/6443/6444/ /etc/kubernetes/admin.conf", "bring an API server back"),
                 ("cp /etc/systemd/system/kubelet.service /etc/systemd/system/etcd.service", "etcd.service: exists")):
             with self.subTest(words):
                 a.must(change)
                 self.assert_refused(a, apply, words)
-            a.must(f"rm -f {MANIFEST}.bak /etc/systemd/system/etcd.service; systemctl daemon-reload;"
+            a.must(f"rm -rf /etc/quorate {MANIFEST}.bak /etc/systemd/system/etcd.service; systemctl daemon-reload;"
                    "cp -a /root/kept/manifests /root/kept/admin.conf /etc/kubernetes")
         a.must("sed -i 's/a:6443/a:06443/' /root/kubeadm.yaml;"
                "kubeadm init phase upload-config kubeadm --config /root/kubeadm.yaml")
@@ -210,6 +221,7 @@ class ThreeNodes(Adopted):
         self.adopt()
         d = self.new_node("d")
         self.add(d)
+        self.assertTrue(d.file("/etc/quorate/kubeadm/epoch").exists())
         d.must("kubeadm reset --force")
         self.nodes.remove(d)
         self.await_healthy()
@@ -226,7 +238,7 @@ class ThreeNodes(Adopted):
         self.adopt()
         self.client.stop_writing()
         self.assertEqual(self.a.kubectl("create namespace shop").returncode, 0)
-        self.a.must("quorate backup create file:///srv/backup")
+        self.a.must("mkdir /srv/backup; quorate backup create file:///srv/backup")
         for _ in range(2):
             api_servers = [node.api_server_pid() for node in self.nodes]
             self.a.kubectl("delete namespace shop --wait=false")
@@ -243,8 +255,27 @@ class ThreeNodes(Adopted):
         self.client.acknowledged |= earlier
         self.assert_nothing_lost()
 
+    def test_outlast_a_power_cut_and_go_on_alone_after_one_has_left_and_one_is_lost(self):
+        self.adopt()
+        for step in ("cut_power", "boot"):
+            for node in self.nodes:
+                getattr(node, step)()
+        self.await_healthy()
+        self.nodes.pop().must("quorate server leave; quorate adopt undo; test ! -e " + MANIFEST)
+        self.client.await_write()
+        api_server = self.a.api_server_pid()
+        self.nodes.pop().cut_power()
+        until("the give-up", lambda: self.a.attempt("quorate server give-up b").returncode == 0)
+        plan = until("a plan", lambda: re.search(r"--approve \S+", self.a.attempt("quorate recover plan").stdout))
+        self.a.must("quorate recover apply " + plan.group())
+        until("a new API server", lambda: self.a.attempt("pgrep --exact kube-apiserver").stdout not in ("", api_server))
+        self.cluster_id = until("a quorum", self.a.etcd_header)["cluster_id"]
+        self.assert_nothing_lost()
+
     def test_go_on_after_kills_and_power_cuts(self):
-        self.a.must(printed_command(self.a.must("quorate adopt plan")))
+        apply = printed_command(self.a.must("quorate adopt plan"))
+        self.a.must(apply)
+        self.assertIn(apply + " --token", self.a.must(apply))
         self.adopt_and_undo_with_kills(self.nodes[1])
 
 

@@ -283,6 +283,9 @@ Result<void> write_new_node(const EtcdUnit& unit, const agent::OwnersAccess& acc
     QUORATE_TRY(make_directory(etcd.data_directory()));
     QUORATE_TRY(write_pod_unit(start));
     QUORATE_TRY(replace_file(kubeadm::kept_manifest, own.manifest));
+    if (const auto accepted = servers::accepted_proposal(layout);
+        accepted && accepted->state.record)
+        QUORATE_TRY(kubeadm::note_epoch_of_control_plane(accepted->state.record->epoch));
     return put_agent_into(unit, layout, etcd, QUORATE_TRY(unit.user()));
 }
 
@@ -297,7 +300,12 @@ Result<void> add_kubeadm_node(const EtcdUnit& unit, const agent::OwnersAccess& a
         const auto member = QUORATE_TRY(as_input(member_of_new_node(server.options.doors.front())));
         QUORATE_TRY(as_input(describe_server(member, etcd.path, server)));
         QUORATE_TRY(start_server(server));
-        QUORATE_TRY(with_cause(FailureCause::refusal, write_new_node(unit, access, server)));
+        if (const auto written = write_new_node(unit, access, server); !written)
+            return failure_of(FailureCause::other,
+                              text_of(written.error()) +
+                                  ". This machine is listed as a server now; if you do not repeat "
+                                  "the command, run on another one: sudo quorate server remove " +
+                                  as_word(member.name));
     }
     QUORATE_TRY(unit.enable());
     if (QUORATE_TRY(unit.state()).running == Manager::none) QUORATE_TRY(unit.restart());

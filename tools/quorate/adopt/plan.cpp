@@ -13,6 +13,7 @@
 #include "adapters/disk/in_memory.hpp"
 #include "adapters/disk/member_log.hpp"
 #include "adapters/etcd/url.hpp"
+#include "adapters/kubeadm/node.hpp"
 #include "adapters/kubeadm/paths.hpp"
 #include "adapters/places/server/adopting.hpp"
 #include "adapters/places/server/directory.hpp"
@@ -236,6 +237,11 @@ Result<AdoptionPlan> plan_adoption(const EtcdUnit& unit, const agent::OwnersAcce
         QUORATE_TRY(plan.etcd.check_has_tls(member));
     plan.token = checkup::adoption_token(plan.cluster);
     if (unit.replaces_pod()) {
+        // The new server would leave at once, with the manifest moved away.
+        if (kubeadm::examine_node().was_reset)
+            return refused(
+                "has files of a member that kubeadm reset has ended; run quorate adopt undo first",
+                kubeadm::kept_directory);
         const kubeadm::ClusterConfiguration configuration = QUORATE_TRY(plan_external_etcd());
         plan.of_kubeadm.emplace();
         if (!configuration.is_external) plan.of_kubeadm->local_etcd = configuration.etcd;

@@ -13,6 +13,7 @@
 #include "adapters/kubeadm/node.hpp"
 #include "adapters/kubeadm/paths.hpp"
 #include "adapters/machine/file_lock.hpp"
+#include "adapters/places/server/adopting.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/adopt/member_adoption.hpp"
 #include "tools/quorate/adopt/new_member.hpp"
@@ -99,11 +100,19 @@ Result<void> plan_verb(const AdoptArguments& arguments) {
     return {};
 }
 
-Result<void> print_next_command(const AdoptArguments& arguments, const AdoptionPlan& plan) {
-    if (plan.has_agents || plan.members.size() == 1) return {};
+// A command that is repeated has no plan, and the first attempt may have printed nothing.
+bool is_first_of_several(const AdoptArguments& arguments, const AdoptionRequest& request) {
+    if (request.plan) return !request.plan->has_agents && request.plan->members.size() > 1;
+    const auto accepted = servers::accepted_proposal(directory_for_root(arguments.dir));
+    return !arguments.token.empty() && arguments.join_token.empty() && accepted &&
+           is_adopting(accepted->state.record);
+}
+
+Result<void> print_command_for_others(const AdoptArguments& arguments) {
     const auto token = QUORATE_TRY(join_token_of(directory_for_root(arguments.dir), hours(1)));
     std::cout << "Within an hour, run this on the machine of each other member:\n  "
-              << apply_command(arguments, plan.token) << " --token " << token.text << std::endl;
+              << apply_command(arguments, arguments.token) << " --token " << token.text
+              << std::endl;
     return {};
 }
 
@@ -151,7 +160,9 @@ Result<void> hand_over_verb(const AdoptArguments& arguments, Manager goal) {
                                                         : request_to_undo(arguments, unit)));
     request.timeout = arguments.timeout;
     QUORATE_TRY(hand_over_member(unit, directory_for_root(arguments.dir), request));
-    return request.plan ? print_next_command(arguments, *request.plan) : Result<void>();
+    return goal == Manager::quorate && is_first_of_several(arguments, request)
+               ? print_command_for_others(arguments)
+               : Result<void>();
 }
 
 Result<void> add_member_verb(const AdoptArguments& arguments) {
