@@ -5,7 +5,7 @@ usage: api_server_bench.py ROOT QUORATE
 
 It runs on the nodes of tests/deploy/kubeadm_nodes.py, with a control plane only on the first, and prints
 the table of docs/development/decisions/endpoints-of-api-servers.md. QUORATE_ROUNDS is the number of
-times that each fault happens; the default is 3.
+times that each fault happens; the default is 3. QUORATE_WAY is a part of the name of the ways to measure.
 """
 
 import contextlib
@@ -78,16 +78,14 @@ class Endpoints(WithKubeadm):
         self.adopt()
         for node in self.nodes[1:]:
             node.must("rm /etc/kubernetes/manifests/*")
-        # The kubelet would wait for up to five minutes before it starts a controller manager again.
-        self.a.must("sed -i -e '/^crashLoopBackOff/d' -e '$a crashLoopBackOff: {maxContainerRestartPeriod: 1s}' "
-                    "-e '$a featureGates: {KubeletCrashLoopBackOffMax: true}' /var/lib/kubelet/config.yaml;"
-                    "systemctl restart kubelet;"
-                    f"systemd-run /opt/quorate-etcd/etcd gateway start --endpoints {','.join(MEMBERS)}")
+        self.a.must(f"systemd-run /opt/quorate-etcd/etcd gateway start --endpoints {','.join(MEMBERS)}")
         self.in_network_of_a("echo 1 >/proc/sys/net/ipv4/conf/all/route_localnet;"
                              "iptables -t nat -A POSTROUTING -s 127.0.0.1 -o eth0 -j MASQUERADE")
         faults = (self.restart_own_member, self.replace_own_member, self.silence_a_follower)
         print("\n| way | fault | leases lost | writes failed | longest write |")
         for self.way, servers in WAYS.items():
+            if os.environ.get("QUORATE_WAY", "") not in self.way:
+                continue
             self.a.must(f"sed -i 's|--etcd-servers=.*|--etcd-servers={servers}|' "
                         "/etc/kubernetes/manifests/kube-apiserver.yaml")
             until("the new flags", lambda: servers in self.a.attempt("pgrep --list-full kube-apiserver").stdout)
