@@ -12,6 +12,12 @@ namespace {
 
 bool content_is_in_doubt(const State& state) { return content_is_doubted(state.facts); }
 bool doubt_is_gone(const State& state) { return !content_is_doubted(state.facts); }
+// Members that stall while they hash report no alarm. If that ended the doubt, their next answer
+// would begin another comparison at once, and they would never serve.
+bool alarms_are_unknown(const State& state) {
+    const auto answers = [](const auto& probe) { return probe.second.status.answers; };
+    return doubt_is_gone(state) && std::ranges::none_of(state.facts.probes, answers);
+}
 bool migration_has_closed_it(const State& state) {
     return has_migration_mark(accused(state.facts));
 }
@@ -71,6 +77,7 @@ using enum RuleId;
 constexpr Rule<AlarmState> rules[] = {
     // id  while      when                   do      then       because
     {K01,  clear,     content_is_in_doubt,   begin,  raised,    "the members' content may differ; compares it immediately"},
+    {wait, raised,    alarms_are_unknown},
     {K02,  raised,    doubt_is_gone,         begin,  clear,     "no member's content is suspect any more"},
     {K12,  raised,    migration_has_closed_it, parked,
           "a migration to another cluster has closed this one, so it refuses writes; its data is kept",
