@@ -180,6 +180,8 @@ bool belong_together(const std::string& chain, const std::string& key) {
 
 void equip(ssl_ctx_st* context, const Pem& pem, const Judge& judge) {
     SSL_CTX_set_min_proto_version(context, TLS1_3_VERSION);
+    // The caller chooses among these before it is known, and ffdhe8192 is costly.
+    SSL_CTX_set1_groups_list(context, "X25519:P-256");
     SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
     SSL_CTX_set_num_tickets(context, 0);
     SSL_CTX_set_max_cert_list(context, certificate_bytes_max);

@@ -480,6 +480,19 @@ TEST_F(Peer, HandshakesThatNeverEndKeepNoAgentOut) {
 }
 
 // A request of another kind, or from another release.
+TEST_F(Peer, ACostlyKeyExchangeIsRefused) {
+    serve();
+    const std::shared_ptr<SSL_CTX> context(SSL_CTX_new(TLS_client_method()), SSL_CTX_free);
+    for (const std::string group : {"X25519", "P-521", "ffdhe8192"}) {
+        boost::asio::ip::tcp::socket socket(boost::asio::system_executor{});
+        socket.connect({boost::asio::ip::address_v4::loopback(), address->port});
+        const std::shared_ptr<SSL> tls(SSL_new(context.get()), SSL_free);
+        SSL_set_fd(tls.get(), socket.native_handle());
+        SSL_set1_groups_list(tls.get(), group.c_str());
+        EXPECT_EQ(SSL_connect(tls.get()) == 1, group == "X25519") << group;
+    }
+}
+
 TEST_F(Peer, AKeyUpdateEndsTheConnection) {
     serve();
     const std::shared_ptr<SSL_CTX> context(SSL_CTX_new(TLS_client_method()), SSL_CTX_free);

@@ -115,6 +115,7 @@ TEST_F(RobbedServers, LockOutAMachineThatKeepsCalling) {
     EXPECT_THAT(text_of(dir() / "command.log"), HasSubstr("new secrets: a at " + at('a').address() +
                                                           ", b at " + at('b').address() + "."));
     EXPECT_THAT(text_of(dir() / "command.log"), HasSubstr("Reinstall the system of each removed"));
+    EXPECT_THAT(text_of(dir() / "command.log"), HasSubstr("keys for ServiceAccounts"));
 
     await_steady("ab");
     expect_all_replaced(before, at('b'));
