@@ -60,7 +60,10 @@ func (s *Status) headline() string { return strings.SplitN(s.text, "\n", 2)[0] }
 
 func (s *Status) isHealthy() bool { return strings.HasPrefix(s.text, "healthy") }
 
-var unknownClaim = regexp.MustCompile(`unknown whether.*(?:\n .*)+`)
+var (
+	unknownClaim = regexp.MustCompile(`unknown whether.*(?:\n .*)+`)
+	stepOfClaim  = regexp.MustCompile(`server (\w+): .*\n *next step: (.*run on that machine: (.*))`)
+)
 
 // withDetails takes an error of the command for its only problem.
 func (s *Status) withDetails() *Status {
@@ -71,7 +74,15 @@ func (s *Status) withDetails() *Status {
 		s.Problems = []Problem{{NextStep: s.text}}
 	}
 	for _, lines := range unknownClaim.FindAllString(s.text, -1) {
-		s.Problems = slices.Insert(s.Problems, 0, Problem{What: lines})
+		problem := Problem{What: lines}
+		if step := stepOfClaim.FindStringSubmatch(lines); step != nil {
+			for _, member := range s.Members {
+				if member.Name == step[1] {
+					problem.Replica, problem.NextStep, problem.Command = &member.Ordinal, step[2], step[3:]
+				}
+			}
+		}
+		s.Problems = slices.Insert(s.Problems, 0, problem)
 	}
 	if s.Parked != nil {
 		s.Problems = append(s.Problems, *s.Parked)
