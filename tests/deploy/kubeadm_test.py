@@ -118,7 +118,8 @@ class OneNode(Adopted):
 
     def test_gets_its_pod_back_if_the_unit_fails(self):
         before = self.cluster_configuration()
-        self.a.write("/run/systemd/system/etcd.service.d/fails.conf", "[Service]\nExecStartPre=/bin/false\n")
+        self.a.must("cd /run/systemd/system; mkdir etcd.service.d;"
+                    "printf '[Service]\\nExecStartPre=/bin/false\\n' >etcd.service.d/fails.conf")
         done = self.a.attempt(printed_command(self.a.must("quorate adopt plan")))
         self.assertIn("in its static pod again", done.stderr)
         self.assert_is_given_back(self.a)
