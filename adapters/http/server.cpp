@@ -102,6 +102,9 @@ std::string number_in(const sockaddr_storage& address, socklen_t size) {
     return std::string(number.starts_with(mapped) ? number.substr(mapped.size()) : number);
 }
 
+// With the handshake. TLS may pad each byte of a request to 16 KiB.
+constexpr std::size_t stranger_bytes_max = 64 << 10;
+
 // Collects the bytes of one request.
 class RequestReader {
   public:
@@ -214,6 +217,8 @@ struct Server::Connection : std::enable_shared_from_this<Server::Connection> {
             if (!request) begin_request(caller);
             if (const auto taken = request->take(text, caller))
                 return std::visit([this](const auto& one) { answer(one); }, *taken);
+            if (!is_known && !is_kept && stream->encrypted_bytes_read() > stranger_bytes_max)
+                return end();
         }
         if (moved == Moved::ended) return part();
         await(moved, &Connection::read);

@@ -29,6 +29,10 @@ class Stream {
         return tls_ && BIO_number_written(SSL_get_wbio(tls_.get())) > 0;
     }
 
+    std::size_t encrypted_bytes_read() const {
+        return tls_ ? BIO_number_read(SSL_get_rbio(tls_.get())) : 0;
+    }
+
   private:
     struct Freed {
         void operator()(SSL* held) const { SSL_free(held); }

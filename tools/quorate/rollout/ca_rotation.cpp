@@ -148,7 +148,8 @@ Result<void> lock_out(Remote& target, CaStore& store, const std::vector<std::str
     const Result<void> watched = watch_operation(target, id, timeout);
     if (!watched && !lock_out_is_done(target, id)) return watched;
     const auto ca = QUORATE_TRY(with_cause(FailureCause::other, store.read()));
-    if (pki::stage_of(ca) != pki::Stage::settled || ca.lock_out != 0)
+    if (pki::stage_of(ca) != pki::Stage::settled || ca.lock_out != 0 ||
+        QUORATE_TRY(with_cause(FailureCause::other, some_etcd_trusts_old_ca(store, ca))))
         return failure_of(FailureCause::other,
                           "the restarts have ended, but the old CA is still trusted; run the "
                           "lock-out again");
