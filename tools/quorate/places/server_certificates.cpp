@@ -83,9 +83,7 @@ class CaDirectory final : public CaStore {
             " If one is not yours, lock it out next, also if it has left again.\n- Check that " +
             remote_.command("set") + " shows your settings.\n" + check_of_backup() +
             "- A thief that has already acted as one of these servers can outlast a lock-out. If "
-            "one may have "
-            "reached them, restore on new machines; see docs/security.md.\n";
-        text +=
+            "one may have reached them, restore on new machines; see docs/security.md.\n"
             "- Reinstall the system of each removed machine before it has a network again, also of "
             "one that was only off: it still trusts the thief.\n";
         if (present(layout_.adopted_members()))

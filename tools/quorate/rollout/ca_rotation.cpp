@@ -141,8 +141,8 @@ Result<void> lock_out(Remote& target, CaStore& store, const std::vector<std::str
            "and change etcd's data and members. Then check that "
         << target.command("status") << " says healthy.\n"
         << "- Replace the secrets that etcd holds, and the keys of other programs on that disk. "
-           "For "
-           "Kubernetes: its CAs, its keys for ServiceAccounts and encryption, and its Secrets.\n"
+           "For Kubernetes: its CAs, its keys for ServiceAccounts and encryption, and its "
+           "Secrets.\n"
         << store.left_after_lock_out() << std::flush;
     // The thief may have left a cluster that needs a person, and be locked out all the same.
     const Result<void> watched = watch_operation(target, id, timeout);
