@@ -297,7 +297,14 @@ CheckOutcome ProgramsCheck::run(Version running) {
         return check_fails("a start could not use " + cause.substr(0, cause.find(';')), install);
     }
     const std::string why = why_it_cannot_follow(found_->version, running);
-    if (why.empty()) return check_passes();
+    if (minor_of(found_->version) == minor_of(running) && why.empty()) return check_passes();
+    // A restore or two restarts would upgrade the cluster, and no agent sees the others' programs.
+    if (why.empty())
+        return check_is_unknown(
+            config_.etcd.string() + " is now etcd " + to_text(found_->version) + ", and " +
+                to_text(running) + " runs; once it has started, a server without that release " +
+                "may be unable to join",
+            {"install it on every server, and run quorate upgrade; or " + install.advice});
     return check_fails(config_.etcd.string() + " is now etcd " + to_text(found_->version) +
                            ", which cannot follow the running " + to_text(running) + ": " + why,
                        install);
