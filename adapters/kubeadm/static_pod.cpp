@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <fstream>
 #include <map>
+#include <set>
+#include <sstream>
 
 #include "adapters/base/files.hpp"
 #include "adapters/config/yaml_reader.hpp"
@@ -109,17 +111,23 @@ Result<StaticPod> read_static_pod(const std::filesystem::path& file) {
 }
 
 std::optional<std::filesystem::path> second_manifest(const std::filesystem::path& own) {
-    const auto data_of = [](const std::filesystem::path& file) {
+    const auto data_and_urls_of = [](const std::filesystem::path& file) {
+        std::set<std::string> used;
         const auto pod = read_static_pod(file);
-        return pod ? pod->options()["data-dir"] : "";
+        for (const char* option : {"data-dir", "listen-client-urls"}) {
+            std::istringstream list(pod ? pod->options()[option] : "");
+            for (std::string one; std::getline(list, one, ',');)
+                used.insert(one);
+        }
+        return used;
     };
     for (const std::string& name : names_in(manifests).value_or(std::vector<std::string>())) {
         const std::filesystem::path file = manifests / name;
         if (file == etcd_manifest || name.starts_with('.') ||
             std::ranges::count(control_plane, file.stem().native()) > 0)
             continue;
-        if (const std::string data = data_of(file); !data.empty() && data == data_of(own))
-            return file;
+        for (const std::string& used : data_and_urls_of(file))
+            if (data_and_urls_of(own).contains(used)) return file;
     }
     return std::nullopt;
 }

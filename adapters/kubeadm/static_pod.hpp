@@ -28,8 +28,8 @@ struct StaticPod {
 Result<StaticPod> parse_static_pod(const std::string& text, const std::filesystem::path& file);
 Result<StaticPod> read_static_pod(const std::filesystem::path& file);
 
-// A manifest besides etcd.yaml whose pod has the same data as that of `own`. The kubelet runs every
-// file there, also a copy that a person has left.
+// A manifest besides etcd.yaml whose pod has the data or a client URL of the pod of `own`. The
+// kubelet runs every file there, also a copy that a person has left after a restore.
 std::optional<std::filesystem::path> second_manifest(const std::filesystem::path& own);
 
 // The process of root in a container that has this command, and has mounted this machine's file

@@ -34,6 +34,11 @@ Result<std::string> cluster_configuration_text() {
 }
 
 Result<std::string> lines_of_external_etcd() {
+    if (!present(kubeadm::api_server_manifest))
+        return refused(
+            "is missing; only the etcd of a control-plane node can be adopted. On such a node, put "
+            "the file back",
+            kubeadm::api_server_manifest);
     return external_etcd_for(QUORATE_TRY(kubeadm::read_static_pod(kubeadm::api_server_manifest)));
 }
 
