@@ -243,6 +243,8 @@ class MemberAdoption {
         if (facts_.has_restarted && unit.has_failed)
             note_failure({FailureKind::refused, "has failed; see journalctl --unit " + unit_.name(),
                           unit_.name()});
+        if (facts_.goal == Manager::quorate && pod_)
+            if (const auto ends = pod_->check_pod_ends(); !ends) note_failure(ends.error());
         if (facts_.goal == Manager::quorate && unit.running == Manager::quorate)
             if (const std::string trouble = trouble_of_agent(); !trouble.empty())
                 note_failure({FailureKind::refused, trouble, "the agent"});

@@ -18,6 +18,7 @@ namespace {
 
 // As an agent gives them when it stops its own etcd.
 constexpr Span requests_in_flight_take = seconds(1);
+constexpr Span pod_ends_within = seconds(60);
 
 bool client_port_is_closed() {
     return std::ranges::none_of(std::array{"127.0.0.1", "::1"}, [](const char* address) {
@@ -57,7 +58,9 @@ StaticPodFacts PodHandover::observe(const UnitState& unit, bool is_last_agent) {
     const Instant now = clock::since_boot();
     if (unit.pod_pid == 0 || unit.configured == Manager::owner) {
         lingers_at_.reset();
+        runs_without_manifest_since_.reset();
     } else {
+        runs_without_manifest_since_ = runs_without_manifest_since_.value_or(now);
         const Instant at =
             now + (client_port_is_closed() ? requests_in_flight_take : Policy{}.stop_grace);
         lingers_at_ = std::min(lingers_at_.value_or(at), at);
@@ -72,6 +75,16 @@ StaticPodFacts PodHandover::observe(const UnitState& unit, bool is_last_agent) {
             .pod_lingers = lingers_at_ && now >= *lingers_at_,
             .is_last_agent = is_last_agent,
             .is_declared = is_declared_};
+}
+
+Result<void> PodHandover::check_pod_ends() const {
+    if (!runs_without_manifest_since_ ||
+        clock::since_boot() < *runs_without_manifest_since_ + pod_ends_within)
+        return {};
+    return refused(
+        "still runs a minute after its manifest was moved, and SIGKILL does not end it; see "
+        "journalctl --dmesg for a disk that hangs",
+        "the pod's etcd");
 }
 
 Result<void> PodHandover::declare(Manager goal) {

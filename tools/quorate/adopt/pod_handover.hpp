@@ -17,6 +17,8 @@ class PodHandover {
 
     void begin() { is_declared_ = false; }  // for each goal
     StaticPodFacts observe(const UnitState& unit, bool is_last_agent);
+    // Refused: the pod's etcd still runs long after its manifest has gone, although it was killed.
+    Result<void> check_pod_ends() const;
 
     Result<void> declare(Manager goal);
     Result<void> stop_unit() const;
@@ -30,6 +32,7 @@ class PodHandover {
     bool is_declared_ = false;
     bool is_local_again_ = false;
     std::optional<Instant> lingers_at_;
+    std::optional<Instant> runs_without_manifest_since_;
 };
 
 }  // namespace quorate::cli
