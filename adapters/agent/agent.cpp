@@ -11,6 +11,7 @@
 #include "adapters/agent/health/replica_health.hpp"
 #include "adapters/agent/inbox.hpp"
 #include "adapters/agent/journaling.hpp"
+#include "adapters/agent/loopback_proxy.hpp"
 #include "adapters/agent/members.hpp"
 #include "adapters/agent/outbox.hpp"
 #include "adapters/agent/peers.hpp"
@@ -63,7 +64,9 @@ EtcdKeys etcd_keys_of(const AgentConfig& config) {
 struct Probing {
     Probing(Loop& loop, const AgentConfig& config, const Settings& settings, log::Log& log,
             std::function<void(Observation)> post)
-        : members(settings, {config.network.own_client_url, config.network.own_peer_url},
+        : members(settings,
+                  {config.network.own_client_url, config.network.own_peer_url,
+                   config.network.own_client_address},
                   etcd_keys_of(config), config.network.own_certified_name),
           tasks(loop, probe_threads),
           names(loop, {host_of(settings.addresses.at(settings.self.value))},
@@ -118,6 +121,10 @@ class Agent {
                          {std::bind_front(logger(), log::Level::warning),
                           std::bind_front(logger(), log::Level::info), [this] { count_exits(); }}) {
         if (config_.backup) backup_.emplace(loop_, tasks_, *config_.backup, logger());
+        // An etcd that does not share its port could not start beside the proxy.
+        if (config_.network.loopback_proxy && config_.etcd_version >= Version{3, 5, 0} &&
+            !options_in(config_.extra_arguments).contains("socket-reuse-port"))
+            proxy_.emplace(*config_.network.loopback_proxy);
     }
 
     AgentResult run() {
@@ -197,7 +204,11 @@ class Agent {
                 },
                 // The core asks only an agent that has one (Settings::backs_up).
                 [this](Backup::Question question) { backup_->ask(std::move(question)); },
-                [this](Ordinal replica) { return agent_of(replica); }};
+                [this](Ordinal replica) { return agent_of(replica); },
+                [this] {
+                    follow_replacement();
+                    return proxy_ && proxy_->shares_port_with_next_etcd();
+                }};
     }
 
     AskForHash agent_of(Ordinal replica) {
@@ -231,7 +242,22 @@ class Agent {
             {state, probing_.prober.latest(), outbox_.etcd_pid(), backup_ ? &*backup_ : nullptr});
         db_reader_.follow(health_.own_status());
         control_plane_.follow(state, health_.own_status());
+        follow_replacement();
         reporter_.publish();
+    }
+
+    void follow_replacement() {
+        if (!proxy_) return;
+        const State& state = inbox_.state();
+        const MemberStatus own = health_.own_status();
+        if (!own_member_is_replaced(state, own, proxy_->listens())) return proxy_->close();
+        // An etcd that is starting may not have its port yet, and would fail to get it.
+        const bool etcd_runs = outbox_.etcd_pid() != 0;
+        if (!etcd_runs || own.answers) proxy_->listen(etcd_runs);
+        std::optional<etcd::Url> url;
+        if (const auto leader = other_leader(state.facts))
+            url = *etcd::parse_url(settings_.addresses.at(leader->value).client_url);
+        proxy_->forward_to(url);
     }
 
     void tick() {
@@ -349,6 +375,7 @@ class Agent {
     StopRequest stop_;
     ControlPlane control_plane_;
     std::optional<Backup> backup_;
+    std::optional<LoopbackProxy> proxy_;
     std::uint64_t ticks_ = 0;
     bool leaves_ = false;
     AgentResult ended_;

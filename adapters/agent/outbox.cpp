@@ -478,10 +478,11 @@ void Outbox::start_etcd(const Command& command, const StartEtcd& start) {
     // The core asks again if it missed the answer: etcd already runs.
     if (etcd_) return ended({command.id, Done{}, EtcdSpawned{etcd_->pid()}});
     if (exit_for_other_release()) return;
-    auto made = etcd_command(config_, settings_,
-                             std::exchange(passed_initial_check_, false)
-                                 ? without_initial_check(start, config_.etcd_version)
-                                 : start);
+    StartEtcd now = std::exchange(passed_initial_check_, false)
+                        ? without_initial_check(start, config_.etcd_version)
+                        : start;
+    if (hooks_.etcd_shares_port()) now.flags.emplace_back("--socket-reuse-port=true");
+    auto made = etcd_command(config_, settings_, now);
     if (!made) return ended({command.id, outcome_of(made.error(), Refusal::disk), Nothing{}});
     process::Spec& spec = *made;
     // Without this socket, the next regular probe finds out a little later.

@@ -42,7 +42,8 @@ class Outbox final : public OutboxPort {
         std::function<void(const std::string&)> log;  // a line for people
         std::function<void(bool)> run_backup;         // true: from now on; false: no longer
         std::function<void(Backup::Question)> ask_backup;
-        std::function<AskForHash(Ordinal)> agent_of;  // on any thread
+        std::function<AskForHash(Ordinal)> agent_of;                    // on any thread
+        std::function<bool()> etcd_shares_port = [] { return false; };  // asked at each start
     };
 
     Outbox(Loop& loop, const AgentConfig& config, const Settings& settings, RecordStore& store,

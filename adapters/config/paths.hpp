@@ -3,9 +3,11 @@
 
 #include <filesystem>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "adapters/etcd/url.hpp"
 #include "adapters/peer/address.hpp"
 #include "adapters/peer/files.hpp"
 #include "core/model/policy.hpp"
@@ -35,6 +37,11 @@ struct Network {
     std::string own_client_url;
     std::string own_peer_url;
     std::string own_certified_name;  // for those two; empty: the certificate names their host
+    // Where the clients of this machine connect, if LoopbackProxy is to stand there while the
+    // member is replaced. The agent then needs another way to its own etcd: own_client_url, or if
+    // that is the same URL, the address own_client_address.
+    std::optional<etcd::Url> loopback_proxy;
+    std::string own_client_address;
     // The addresses that etcd listens on.
     std::string listen_client_url;
     std::string listen_peer_url;

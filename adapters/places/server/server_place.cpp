@@ -8,6 +8,7 @@
 #include "adapters/base/reserve.hpp"
 #include "adapters/etcd/client.hpp"
 #include "adapters/etcd/url.hpp"
+#include "adapters/kubeadm/node.hpp"
 #include "adapters/machine/desired.hpp"
 #include "adapters/machine/file_watch.hpp"
 #include "adapters/machine/sockets.hpp"
@@ -40,6 +41,10 @@ agent::Network network_of(const LocalServer& server, bool tls) {
     const std::string local = bind.empty() ? "127.0.0.1" : bind;
     network.own_client_url = url_of(local, ports.client, tls);
     network.own_peer_url = url_of(local, ports.peer, tls);
+    if (bind.empty()) {
+        network.loopback_proxy = etcd::Url{tls, local, std::to_string(ports.client)};
+        network.own_client_address = "127.0.0.2";
+    }
     // For Go this address includes IPv6.
     network.listen_client_url = url_of(bind.empty() ? "0.0.0.0" : bind, ports.client, tls);
     network.listen_peer_url = url_of(bind.empty() ? "0.0.0.0" : bind, ports.peer, tls);
@@ -68,6 +73,23 @@ ReplicaAddress vacant_address(std::size_t ordinal, const ReplicaAddress& own) {
         return url.substr(0, url.find(':')) + "://" + name + ".invalid:1";
     };
     return {name, like(own.peer_url), like(own.client_url)};
+}
+
+// Only under kubeadm is it known who connects there. Elsewhere a script of the owner may need the
+// answers of this very member. `own_url` must not lead there too, as a name could. A configuration
+// file makes etcd ignore the flag that shares the port.
+std::optional<etcd::Url> loopback_proxy_of(const agent::OwnersEtcd& etcd,
+                                           const std::string& own_url) {
+    const auto own = etcd::parse_url(own_url);
+    if (!kubeadm::replaces_static_pod(etcd.start()) || !etcd.config_file().empty() || !own ||
+        etcd::is_loopback(*own) || !as_address(own->host))
+        return std::nullopt;
+    std::istringstream list(etcd.option("listen-client-urls"));
+    for (std::string text; std::getline(list, text, ',');)
+        if (const auto url = etcd::parse_url(text);
+            url && etcd::is_loopback(*url) && url->tls == own->tls)
+            return *url;
+    return std::nullopt;
 }
 
 // The members keep their names and URLs, and each agent is on the host of its member's peer URL.
@@ -101,6 +123,8 @@ Result<void> use_adopted_addresses(const machine::Layout& layout, const LocalSer
     }
     network.own_client_url = network.members[config.self.value].client_url;
     network.own_peer_url = network.members[config.self.value].peer_url;
+    network.own_client_address.clear();
+    network.loopback_proxy = loopback_proxy_of(*config.adopted, network.own_client_url);
     config.paths.etcd_config = layout.etcd_config();
     use_owners_snapshot_count(config);
     return {};
