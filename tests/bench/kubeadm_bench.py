@@ -1,13 +1,16 @@
 #!/usr/bin/env python3
 """Three nodes of kubeadm before and after their adoption: a member's restart, writes, and a restore.
 
-usage: kubeadm_bench.py ROOT QUORATE
+usage: kubeadm_bench.py ROOT QUORATE     with the Python that tests/bench/run installs
 
-It runs on the nodes of tests/deploy/kubeadm_nodes.py, and prints a table of docs/performance.md.
+It runs on the nodes of tests/deploy/kubeadm_nodes.py, and prints a table of docs/performance.md. Each round
+measures kubeadm, adopts, measures again, and gives the members back. QUORATE_ROUNDS is their number; the default is 5.
 """
 
 import concurrent.futures
 import http.client
+import json
+import os
 import pathlib
 import ssl
 import statistics
@@ -16,15 +19,17 @@ import threading
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).parents[1] / "deploy"))
-from kubeadm_nodes import MANIFEST, PKI, WithKubeadm, main, printed_command
+from kubeadm_nodes import CONFIG_MAPS, MANIFEST, PKI, WithKubeadm, main, printed_command
 from owners_etcd import etcd_of
 from systemd_test import ADDRESSES, plan_id_in, until
+from targets.intervals import ratios_of, verdict_of
 
-WRITES = 1500
+WRITES = 1000
+TARGETS = {"a member is away, median of three": 1.2, "a restore": 1.0, "p99 of writes": 1.05}
 # The steps of Kubernetes' manual for each node, with the options that it advises for caches.
-STOP = """mkdir /root/stopped; mv /etc/kubernetes/manifests/* /root/stopped
+STOP = """mkdir -p /root/stopped; mv /etc/kubernetes/manifests/* /root/stopped
 while pgrep --exact 'etcd|kube-apiserver' >/dev/null; do sleep 0.1; done"""  # the poll period
-RESTORE = """mv /var/lib/etcd /var/lib/etcd-old
+RESTORE = """rm -rf /var/lib/etcd-old; mv /var/lib/etcd /var/lib/etcd-old
 /root/etcdutl snapshot restore /root/saved.db --data-dir /var/lib/etcd --name {name} --initial-cluster {members} \\
     --initial-advertise-peer-urls https://{address}:2380 --bump-revision 1000000000 --mark-compacted
 mv /root/stopped/* /etc/kubernetes/manifests"""
@@ -57,13 +62,15 @@ class BeforeAndAfter(WithKubeadm):
         return max(later - earlier for earlier, later in zip(answers, answers[1:]))
 
     def p99_of_writes(self):
-        leader = until("a quorum", self.nodes[1].etcd_header)["member_id"]
-        for node in self.nodes:
-            node.etcdctl(f"move-leader {leader:x}")  # only the leader obeys
-        took = []
+        self.move_leader_to(self.nodes[1])
+        self.a.kubectl("create configmap measured")
+        took, api = [], http.client.HTTPSConnection(ADDRESSES["a"], 6443, context=self.client.tls)
         for _ in range(WRITES):
             began = time.monotonic()
-            self.client.request(body={"metadata": {"generateName": "measured-"}}).read()
+            api.request("PUT", CONFIG_MAPS + "/measured", json.dumps(
+                {"metadata": {"name": "measured"}, "data": {"at": str(began)}}), {"Content-Type": "application/json"})
+            answer = api.getresponse()
+            self.assertEqual(answer.status, 200, answer.read())
             took.append(time.monotonic() - began)
         return statistics.quantiles(took, n=100)[98]
 
@@ -93,27 +100,48 @@ class BeforeAndAfter(WithKubeadm):
                 list(pool.map(lambda node: node.must(
                     script.format(name=node.name, address=ADDRESSES[node.name], members=members)), self.nodes))
 
-    def test_each(self):
-        self.client.stop()
-        change_pod = f"sed -i 's/^  annotations:/&\\n    restarted: now/' {MANIFEST}"
-        before = [statistics.median(self.time_away(node, lambda: node.must(change_pod)) for node in self.nodes),
-                  self.time_of_restore(self.save_by_hand, self.restore_by_hand), self.p99_of_writes()]
+    def await_control_planes(self):
+        for node in self.nodes:
+            node.await_api_server()
+
+    def measure_kubeadm(self):
+        change_pod = f"sed -i '/restarted:/d; s/^  annotations:/&\\n    restarted: at-{time.time_ns()}/' {MANIFEST}"
+        self.await_control_planes()
+        away = [self.time_away(node, lambda: node.must(change_pod)) for node in self.nodes]
+        self.await_control_planes()
+        p99 = self.p99_of_writes()
+        return statistics.median(away), self.time_of_restore(self.save_by_hand, self.restore_by_hand), p99
+
+    def measure_quorate(self):
+        self.await_control_planes()
         printed = [self.a.must("quorate adopt plan")]
         away = [self.time_away(node, lambda: printed.append(node.must(printed_command(printed[:2][-1]))))
                 for node in self.nodes]
         self.await_healthy()
+        self.await_control_planes()
+        p99 = self.p99_of_writes()
         restore = self.time_of_restore(
-            lambda: self.a.must("mkdir /srv/backup; quorate backup create file:///srv/backup"),
+            lambda: self.a.must("rm -rf /srv/backup; mkdir /srv/backup; quorate backup create file:///srv/backup"),
             lambda: self.a.must("quorate restore apply --approve " +
                                 plan_id_in(self.a.must("quorate restore plan file:///srv/backup"))))
         self.await_healthy()
-        for node in self.nodes:
-            node.await_api_server()
-        after = [statistics.median(away), restore, self.p99_of_writes()]
-        print("\n| what | adopted | kubeadm | ratio | target |")
-        for (what, target), ours, theirs in zip((("a member is away, median of three", 1.2), ("a restore", 1.0),
-                                                 ("p99 of writes", 1.05)), after, before):
-            print(f"| {what} | {ours:.3g} s | {theirs:.3g} s | {ours / theirs:.2f}x | {target}x |", flush=True)
+        self.await_control_planes()
+        self.undo()
+        return statistics.median(away), restore, p99
+
+    def test_each(self):
+        self.client.stop()
+        rounds = []
+        for _ in range(int(os.environ.get("QUORATE_ROUNDS", 5))):
+            baseline = self.measure_kubeadm()
+            rounds.append(list(zip(self.measure_quorate(), baseline)))
+            print(rounds[-1], file=sys.stderr, flush=True)
+        print("\n| what | adopted | kubeadm | ratio | 95 % interval | target | verdict |")
+        for (what, target), pairs in zip(TARGETS.items(), zip(*rounds)):
+            ratios = ratios_of(pairs)
+            for one in ratios:
+                print(f"| {what} | {one.ours:.3g} s | {one.baseline:.3g} s | {one.value:.2f}x | {one.low:.2f} to "
+                      f"{one.high:.2f} | {target}x | {verdict_of(ratios, target, is_minimum=False)} |", flush=True)
 
 
 if __name__ == "__main__":

@@ -10,6 +10,7 @@ they have written but not synced.
 import json
 import pathlib
 import re
+import shlex
 import shutil
 import sys
 
@@ -180,6 +181,22 @@ class FromEmptyMachines(WithK3s):
         self.await_while_k3s_runs(self.a, f"{OBJECTS}?resourceVersion=0 | grep first")
         self.go_back()
 
+    def test_an_api_server_goes_on_while_its_member_is_replaced(self):
+        join = invitation_in(self.a.must(commands_in(PAGE, "## From empty machines")[0][3:]))
+        for server in (self.b, self.c):
+            server.must(join)
+        self.a.must("\n".join(commands_in(PAGE, "## Connect k3s")))
+        self.start_k3s(self.a)
+        self.check_and_write("first")
+        self.await_voters("abc")
+        with self.a.closed_port(2380):  # the learner gets no data, as if the database were huge
+            self.a.must("rm -r /var/lib/quorate/replica-0/etcd/member")
+            until("a learner", lambda: "learner" in self.b.attempt("quorate status").stdout)
+            self.check_and_write("meanwhile")
+        self.await_voters("abc")
+        until("the end of the proxy", lambda: not self.a.forwards_clients())
+        self.check_and_write("afterwards")
+
 
 class FromSqlite(WithK3s):
     def setUp(self):
@@ -208,6 +225,15 @@ class FromSqlite(WithK3s):
         self.await_voters("abc")
         self.check_and_write("planned")
         apply = apply.replace("ID", plan_id_in(self.a.must(plan)))
+        # The first attempt loses power once it has closed the old store, and before k3s has its new flags.
+        self.a.must("mv /root/connect /root/later; echo 'touch /root/reached; sleep infinity' >/root/connect;"
+                    f"systemd-run --same-dir sh -c {shlex.quote(apply)}")
+        until("the switch", (self.a.root / "root/reached").exists)
+        self.a.cut_power()
+        self.a.boot()
+        self.assert_k3s_fails(self.a, "not a database")
+        self.a.must("mv /root/later /root/connect")
+        self.await_voters("abc")
         self.a.must(apply)
         self.a.cut_power()
         self.a.boot()

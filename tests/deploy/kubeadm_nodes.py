@@ -207,7 +207,7 @@ class Client:
                 made = json.load(self.request(body={"metadata": {"generateName": "write-"}}))
                 self.acknowledged.add(made["metadata"]["name"])
             except (OSError, http.client.HTTPException) as error:
-                self.failures.append(str(error))
+                self.failures.append(f"{time.strftime('%T')}, after {time.monotonic() - began:.1f} s: {error}")
             self.longest_s = max(self.longest_s, time.monotonic() - began)
 
     def follow(self):
@@ -292,6 +292,11 @@ class WithKubeadm(unittest.TestCase):
     def undo(self):
         for node in self.nodes:
             node.must(*commands_in(PAGE, "## The way back"))
+
+    def move_leader_to(self, leader):
+        member = until("a quorum", leader.etcd_header)["member_id"]
+        for node in self.nodes:
+            node.etcdctl(f"move-leader {member:x}")  # only the leader obeys
 
     def lose_data(self, node):
         former = until("a quorum", node.etcd_header)["member_id"]

@@ -16,7 +16,7 @@ import time
 
 from kubeadm_nodes import MANIFEST, NEW, PAGE, PKI, WithKubeadm, main, printed_command
 from owners_etcd import etcd_of
-from systemd_test import commands_in, plan_id_in, until
+from systemd_test import ADDRESSES, commands_in, plan_id_in, until
 
 KEPT_MANIFEST = "/etc/quorate/kubeadm/etcd.yaml"
 CERTIFICATES = ("etcd/server", "etcd/peer", "etcd/healthcheck-client", "apiserver-etcd-client")
@@ -33,6 +33,10 @@ policy = names
 [names]
 commonName = supplied
 """
+ENDED_ADMIN_CONF = f"""cd /root; touch index; openssl req -new -key admin.pem -subj /CN=admin -out csr
+openssl ca -batch -notext -config ca.conf -in csr -cert {PKI}/ca.crt -keyfile {PKI}/ca.key -out ended.crt \\
+    -startdate 200101000000Z -enddate 210101000000Z
+sed -i "s|client-certificate-data: .*|client-certificate-data: $(base64 -w0 ended.crt)|" /etc/kubernetes/admin.conf"""
 
 
 class Adopted(WithKubeadm):
@@ -126,19 +130,48 @@ class OneNode(Adopted):
         self.assertEqual(self.cluster_configuration(), before)
         self.assert_nothing_lost()
 
+    def test_gets_its_manifest_back_if_the_pod_does_not_end(self):
+        etcd = self.a.must("pgrep --exact etcd").strip()
+        state = "/sys/fs/cgroup/freezer$(sed -n 's/.*:freezer://p' /proc/%s/cgroup)/freezer.state" % etcd
+        if self.a.attempt(f"test -e {state}").returncode != 0:
+            self.skipTest("only the freezer of cgroups version 1 holds SIGKILL up")
+        apply = printed_command(self.a.must("quorate adopt plan"))
+        self.a.must(f"""systemctl stop kubelet; {apply} --timeout 1h >/root/said 2>&1 &
+            while test -e {MANIFEST}; do sleep 0.01; done; echo FROZEN >{state}  # the poll period
+            until test -e {MANIFEST}; do sleep 0.1; done; echo THAWED >{state}  # the poll period
+            systemctl start kubelet; wait""")
+        self.assertIn("SIGKILL does not end it", self.a.file("/root/said").read_text())
+        self.assert_is_given_back(self.a)
+        self.assert_nothing_lost()
+
+    def test_is_given_back_when_its_address_is_gone(self):
+        self.adopt()
+        address = f"{ADDRESSES['a']}/24 dev eth0"
+        self.a.must(f"ip address delete {address}; systemctl restart --no-block etcd")
+        try:
+            self.a.must(*commands_in(PAGE, "If the only node has a new address"))
+        finally:
+            self.a.must(f"ip address add {address}; ip route replace default dev eth0")
+        self.assert_is_given_back(self.a)
+        self.assert_nothing_lost()
+
     def test_refuses_what_it_cannot_take_over(self):
         a = self.a
         apply = printed_command(a.must("quorate adopt plan"))
+        a.write("/root/ca.conf", OPENSSL_CA)
         a.must("systemctl stop kubelet; cp -a /etc/kubernetes /root/kept")
         for change, words in (
                 (f"sed -i 's/^  hostNetwork/  - name: second\\n&/' {MANIFEST}", "second container"),
                 (f"sed -i 's| path: /var/lib/etcd| path: /srv/etcd|' {MANIFEST}", "not its path"),
                 (f"sed -i 's/^  securityContext:/&\\n    runAsUser: 7/' {MANIFEST}", "rootless"),
                 (f"cp {MANIFEST} {MANIFEST}.bak", "second manifest"),
+                (f"sed s,/var/lib/etcd,/var/lib/old, {MANIFEST} >{MANIFEST}.bak", "second manifest"),
+                ("rm /etc/kubernetes/manifests/kube-apiserver.yaml", "of a control-plane node"),
                 ("sed -i 's|etcd-servers=|&https://b:2379,|' /etc/kubernetes/manifests/*", "its own node"),
                 ("mkdir -p /etc/quorate/kubeadm; touch /etc/quorate/kubeadm/was-reset", "kubeadm reset has ended"),
                 (f"sed -i 's|--cert-file=.*|--cert-file=/etc/ssl/etcd/node.pem|' {MANIFEST}", "Kubespray"),
                 ("rm /etc/kubernetes/admin.conf", "admin.conf: is missing"),
+                (ENDED_ADMIN_CONF, "admin.conf"),
                 ("sed -i s/6443/6444/ /etc/kubernetes/admin.conf", "bring an API server back"),
                 ("cp /etc/systemd/system/kubelet.service /etc/systemd/system/etcd.service", "etcd.service: exists")):
             with self.subTest(words):
@@ -146,6 +179,7 @@ class OneNode(Adopted):
                 self.assert_refused(a, apply, words)
             a.must(f"rm -rf /etc/quorate {MANIFEST}.bak /etc/systemd/system/etcd.service; systemctl daemon-reload;"
                    "cp -a /root/kept/manifests /root/kept/admin.conf /etc/kubernetes")
+        self.assert_refused(a, f"unshare --mount sh -c 'mount -t tmpfs none /run/systemd; {apply[5:]}'", "systemd")
         a.must("sed -i 's/a:6443/a:06443/' /root/kubeadm.yaml;"
                "kubeadm init phase upload-config kubeadm --config /root/kubeadm.yaml")
         self.assert_refused(a, apply, "kubeadm-config")
@@ -157,14 +191,32 @@ class OneNode(Adopted):
     def test_goes_on_after_kills_and_power_cuts(self):
         self.adopt_and_undo_with_kills(self.a)
 
-    def test_renews_short_certificates_and_only_stops_after_a_reset(self):
-        self.adopt()
+    def shorten_certificates(self, left, age=datetime.timedelta(), ca_key="etcd/ca.key"):
         self.a.write("/root/ca.conf", OPENSSL_CA)
-        end = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(minutes=2)
+        now = datetime.datetime.now(datetime.timezone.utc)
+        start, end = now - age, now + left
         for name in CERTIFICATES:
             self.a.must(f"cd {PKI}; touch /root/index; openssl x509 -x509toreq -copy_extensions copy -in {name}.crt "
                         f"-key {name}.key -out /root/csr; openssl ca -batch -notext -config /root/ca.conf -in /root/csr "
-                        f"-cert etcd/ca.crt -keyfile etcd/ca.key -enddate {end:%y%m%d%H%M%SZ} -out new; mv new {name}.crt")
+                        f"-cert etcd/ca.crt -keyfile {ca_key} -startdate {start:%y%m%d%H%M%SZ} "
+                        f"-enddate {end:%y%m%d%H%M%SZ} -out new; mv new {name}.crt")
+
+    def test_names_certificates_that_it_cannot_renew_until_the_key_is_back(self):
+        self.adopt()
+        self.a.must(f"mv {PKI}/etcd/ca.key /root")
+        self.shorten_certificates(datetime.timedelta(days=1), datetime.timedelta(days=364), "/root/ca.key")
+        files = f"cd {PKI}; cat " + " ".join(name + ".crt" for name in CERTIFICATES)
+        before = self.a.must(files)
+        self.a.must("systemctl restart etcd")  # it looks at them when it starts
+        until("the warning", lambda: re.search(PKI + r"/\S+\.crt", self.a.attempt("quorate status").stdout))
+        self.assertEqual(self.a.must(files), before)
+        self.a.must(f"mv /root/ca.key {PKI}/etcd")
+        for name in CERTIFICATES:
+            until("the renewal", lambda: self.a.attempt(f"openssl x509 -checkend 172800 -in {PKI}/{name}.crt").returncode == 0)
+
+    def test_renews_short_certificates_and_only_stops_after_a_reset(self):
+        self.adopt()
+        self.shorten_certificates(datetime.timedelta(minutes=2))
         self.client.await_write()
         self.client.failures.clear()
         time.sleep(60 * int(os.environ.get("QUORATE_RENEWAL_MINUTES", 3)))  # the certificates must age
@@ -210,6 +262,23 @@ class ThreeNodes(Adopted):
         self.a.must("export KUBECONFIG=/etc/kubernetes/admin.conf; kubectl --namespace kube-system get configmap "
                     f"kubeadm-config --output yaml | {retag} | kubectl replace --filename -")
         self.upgrade_kubernetes()
+        self.assert_nothing_lost()
+
+    def test_an_api_server_goes_on_while_its_member_is_replaced(self):
+        self.adopt()
+        self.move_leader_to(self.nodes[1])
+        former = self.a.etcd_header()["member_id"]
+        with self.a.closed_port(2380):  # the learner gets no data, as if the database were huge
+            self.a.must("rm -r /var/lib/etcd/member")
+            until("the proxy", self.a.forwards_clients)
+            self.client.await_write()
+            self.client.failures.clear()  # etcd has crashed, perhaps with a request
+            until("a learner", lambda: ", true" in self.nodes[1].etcdctl("member list").stdout)
+            self.client.await_write()
+        until("a new member", lambda: self.a.etcd_header().get("member_id", former) != former)
+        until("the end of the proxy", lambda: not self.a.forwards_clients())
+        self.client.await_write()
+        self.assertEqual((self.client.failures, self.client.lists), ([], 1))
         self.assert_nothing_lost()
 
     def add(self, node):

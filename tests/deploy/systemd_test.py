@@ -9,6 +9,7 @@ with this program.
 """
 
 import concurrent.futures
+import contextlib
 import json
 import os
 import pathlib
@@ -157,6 +158,21 @@ class Machine:
     def install_package(self):
         shutil.copy(PACKAGE, self.root / "root/quorate.deb")
         self.must("dpkg --install /root/quorate.deb")
+
+    @contextlib.contextmanager
+    def closed_port(self, port):
+        """No new connection from this machine reaches that port of another, nor the reverse."""
+        def change(how):
+            for rule in ("INPUT ! -i lo", "OUTPUT ! -o lo"):
+                run("ip", "netns", "exec", self.name, *f"iptables {how} {rule} -p tcp --syn --dport {port} -j REJECT".split())
+        change("-A")
+        try:
+            yield
+        finally:
+            change("-D")
+
+    def forwards_clients(self):
+        return "quorate" in self.must("ss --no-header --tcp --all --processes src 127.0.0.1:2379")
 
     def pid_of(self, process):
         """process: agent or etcd."""
