@@ -6,6 +6,7 @@ usage: api_server_bench.py ROOT QUORATE
 It runs on the nodes of tests/deploy/kubeadm_nodes.py, with a control plane only on the first, and prints
 the table of docs/development/decisions/endpoints-of-api-servers.md. QUORATE_ROUNDS is the number of
 times that each fault happens; the default is 3. QUORATE_WAY is a part of the name of the ways to measure.
+QUORATE_MIB is data beside that of Kubernetes; the default is 0.
 
 The first way is kubeadm before the adoption. There a script replaces the member, as fast as it can be done:
 it keeps the pod, and adds a voter.
@@ -81,6 +82,9 @@ class Endpoints(WithKubeadm):
             self.a.must("rm -r /var/lib/etcd/member; systemctl restart etcd")  # as `status` advises
             self.await_healthy()
 
+    def defragment_own_member(self):
+        self.assertEqual(self.a.etcdctl("defrag --command-timeout 5m").returncode, 0)
+
     def silence_a_follower(self):
         run("ip", "link", "set", "to-c", "nomaster")
         time.sleep(SILENCE_S)
@@ -106,7 +110,8 @@ class Endpoints(WithKubeadm):
         return self.holder_of_the_lease() != holder, len(self.client.failures), self.client.longest_s
 
     def print_rows(self):
-        faults = (self.restart_own_member, self.replace_own_member, self.silence_a_follower)
+        faults = (self.restart_own_member, self.defragment_own_member, self.replace_own_member,
+                  self.silence_a_follower)
         rounds = [[self.measure(fault) for fault in faults] for _ in range(int(os.environ.get("QUORATE_ROUNDS", 3)))]
         for fault, results in zip(faults, zip(*rounds)):
             lost, failed, longest = zip(*results)
@@ -117,6 +122,9 @@ class Endpoints(WithKubeadm):
         print("\n| way | fault | leases lost | writes failed | longest write |")
         for node in self.nodes[1:]:
             node.must("mv /etc/kubernetes/manifests/kube-* /root")
+        self.a.must("head --bytes 1M /dev/urandom >/root/value")
+        for number in range(int(os.environ.get("QUORATE_MIB", 0))):
+            until("a put", lambda: self.a.etcdctl(f"put /other/{number} </root/value").returncode == 0)
         self.way = UNADOPTED
         if os.environ.get("QUORATE_WAY", "") in self.way:
             members = ",".join(f"{name}=https://{ADDRESSES[name]}:2380" for name in "abc")

@@ -8,6 +8,7 @@ measures kubeadm, adopts, measures again, and gives the members back. QUORATE_RO
 """
 
 import concurrent.futures
+import contextlib
 import http.client
 import json
 import os
@@ -25,7 +26,7 @@ from systemd_test import ADDRESSES, plan_id_in, until
 from targets.intervals import ratios_of, verdict_of
 
 WRITES = 1000
-TARGETS = {"a member is away, median of three": 1.2, "a restore": 1.0, "p99 of writes": 1.05}
+TARGETS = {"a member is away": 1.2, "a restore": 1.0, "p99 of writes": 1.05}
 # The steps of Kubernetes' manual for each node, with the options that it advises for caches.
 STOP = """mkdir -p /root/stopped; mv /etc/kubernetes/manifests/* /root/stopped
 while pgrep --exact 'etcd|kube-apiserver' >/dev/null; do sleep 0.1; done"""  # the poll period
@@ -44,13 +45,11 @@ class BeforeAndAfter(WithKubeadm):
 
         def ask():
             while not ends.wait(0.05):
-                try:
-                    member = http.client.HTTPSConnection(ADDRESSES[node.name], 2379, timeout=1, context=tls)
+                member = http.client.HTTPSConnection(ADDRESSES[node.name], 2379, timeout=1, context=tls)
+                with contextlib.closing(member), contextlib.suppress(OSError, http.client.HTTPException):
                     member.request("GET", "/health")
                     if member.getresponse().status == 200:
                         answers.append(time.monotonic())
-                except (OSError, http.client.HTTPException):
-                    continue
         threading.Thread(target=ask, daemon=True).start()
         until("an answer", lambda: answers)
         former = node.must("pgrep --exact etcd")
@@ -72,6 +71,7 @@ class BeforeAndAfter(WithKubeadm):
             answer = api.getresponse()
             self.assertEqual(answer.status, 200, answer.read())
             took.append(time.monotonic() - began)
+        api.close()
         return statistics.quantiles(took, n=100)[98]
 
     def time_of_restore(self, save, restore):
@@ -104,15 +104,15 @@ class BeforeAndAfter(WithKubeadm):
         for node in self.nodes:
             node.await_api_server()
 
-    def measure_kubeadm(self):
+    def measure_kubeadm(self, node):
         change_pod = f"sed -i '/restarted:/d; s/^  annotations:/&\\n    restarted: at-{time.time_ns()}/' {MANIFEST}"
         self.await_control_planes()
-        away = [self.time_away(node, lambda: node.must(change_pod)) for node in self.nodes]
+        away = self.time_away(node, lambda: node.must(change_pod))
         self.await_control_planes()
         p99 = self.p99_of_writes()
-        return statistics.median(away), self.time_of_restore(self.save_by_hand, self.restore_by_hand), p99
+        return away, self.time_of_restore(self.save_by_hand, self.restore_by_hand), p99
 
-    def measure_quorate(self):
+    def measure_quorate(self, measured):
         self.await_control_planes()
         printed = [self.a.must("quorate adopt plan")]
         away = [self.time_away(node, lambda: printed.append(node.must(printed_command(printed[:2][-1]))))
@@ -127,14 +127,15 @@ class BeforeAndAfter(WithKubeadm):
         self.await_healthy()
         self.await_control_planes()
         self.undo()
-        return statistics.median(away), restore, p99
+        return away[self.nodes.index(measured)], restore, p99
 
     def test_each(self):
         self.client.stop()
         rounds = []
-        for _ in range(int(os.environ.get("QUORATE_ROUNDS", 5))):
-            baseline = self.measure_kubeadm()
-            rounds.append(list(zip(self.measure_quorate(), baseline)))
+        for number in range(int(os.environ.get("QUORATE_ROUNDS", 5))):
+            node = self.nodes[number % len(self.nodes)]
+            baseline = self.measure_kubeadm(node)
+            rounds.append(list(zip(self.measure_quorate(node), baseline)))
             print(rounds[-1], file=sys.stderr, flush=True)
         print("\n| what | adopted | kubeadm | ratio | 95 % interval | target | verdict |")
         for (what, target), pairs in zip(TARGETS.items(), zip(*rounds)):

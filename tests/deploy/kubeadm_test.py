@@ -93,7 +93,9 @@ class OneNode(Adopted):
     def test_is_adopted_and_given_back_as_it_was(self):
         state = lambda: (self.cluster_configuration(), self.a.file(MANIFEST).read_text(), self.a.api_server_pid())
         before = state()
+        self.assertIn("sudo quorate adopt plan", self.a.attempt("quorate status").stderr)
         self.adopt()
+        self.assertIn(PKI + "/apiserver-etcd-client.crt ends 20", self.a.must("quorate certificates list"))
         variables = self.a.must("cat /proc/$(pgrep --exact etcd)/environ").split("\0")
         self.assertLessEqual({"REMARK=100% 'a' \"b\" $c", "HTTP_PROXY=http://127.0.0.1:0"}, set(variables))
         self.a.must(f"cp {KEPT_MANIFEST} /root; sed -i s,/var/lib/etcd,/srv/other, {KEPT_MANIFEST}")
@@ -313,7 +315,9 @@ class ThreeNodes(Adopted):
             api_servers = [node.api_server_pid() for node in self.nodes]
             self.a.kubectl("delete namespace shop --wait=false")
             until("the deletion", lambda: "NotFound" in self.a.kubectl("get namespace shop").stderr)
-            self.a.must("quorate restore apply --approve " + plan_id_in(self.a.must("quorate restore plan file:///srv/backup")))
+            plan = self.a.must("quorate restore plan file:///srv/backup")
+            self.assertIn("Quorate then restarts the control plane", plan)
+            self.a.must("quorate restore apply --approve " + plan_id_in(plan))
             for node, former in zip(self.nodes, api_servers):
                 until("a new API server", lambda: node.attempt("pgrep --exact kube-apiserver").stdout not in ("", former))
                 node.await_api_server()
@@ -324,6 +328,7 @@ class ThreeNodes(Adopted):
         self.start_client(self.a)
         self.client.acknowledged |= earlier
         self.assert_nothing_lost()
+        self.assertIn("stays in /var/lib/etcd/set-aside", self.nodes[1].must("quorate adopt undo"))
 
     def test_outlast_a_power_cut_and_go_on_alone_after_one_has_left_and_one_is_lost(self):
         self.adopt()

@@ -14,7 +14,8 @@ namespace {
 constexpr const char* endpoint_of_distributions = "https://127.0.0.1:2379";
 
 Distribution like_k3s(const std::string& name, const std::string& data_dir) {
-    return {name, data_dir + "/server/db/etcd/member/wal", data_dir + "/server/tls/etcd", data_dir};
+    return {name, data_dir + "/server/db/etcd/member/wal", data_dir + "/server/tls/etcd", data_dir,
+            "docs/servers/k3s.md has the way to Quorate"};
 }
 
 Result<void> check_none_has_sqlite() {
@@ -32,10 +33,12 @@ Result<void> check_none_has_sqlite() {
 
 const std::vector<Distribution>& distributions() {
     static const std::vector<Distribution> all{
-        {"kubeadm", "/etc/kubernetes/manifests/etcd.yaml", "/etc/kubernetes/pki/etcd", ""},
+        {"kubeadm", "/etc/kubernetes/manifests/etcd.yaml", "/etc/kubernetes/pki/etcd", "",
+         "sudo quorate adopt plan prints the way to Quorate"},
         like_k3s("k3s", "/var/lib/rancher/k3s"),
         like_k3s("RKE2", "/var/lib/rancher/rke2"),
-        {"k0s", "/var/lib/k0s/etcd/member", "/var/lib/k0s/pki/etcd", ""}};
+        {"k0s", "/var/lib/k0s/etcd/member", "/var/lib/k0s/pki/etcd", "",
+         "quorate check, usage and backup follow work"}};
     return all;
 }
 

@@ -11,9 +11,10 @@ namespace quorate::cli {
 
 struct Distribution {
     std::string name;
-    std::string sign;      // exists while it has an etcd on this machine
-    std::string keys;      // as --cert-dir takes it
-    std::string data_dir;  // if it is laid out as that of k3s; otherwise empty
+    std::string sign;            // exists while it has an etcd on this machine
+    std::string keys;            // as --cert-dir takes it
+    std::string data_dir;        // if it is laid out as that of k3s; otherwise empty
+    std::string way_to_quorate;  // completes "for which ..."
 };
 
 const std::vector<Distribution>& distributions();

@@ -21,6 +21,7 @@
 #include "core/findings.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/cli/replica_names.hpp"
+#include "tools/quorate/distributions.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -153,14 +154,19 @@ Result<void> must_be_home(const machine::Layout& layout) {
     if (awaits_rejoining(layout))
         return failure_of(FailureCause::input, not_rejoined(layout).value());
     QUORATE_TRY(must_not_be_of_earlier_up(layout));
-    if (!std::filesystem::exists(layout.setup(), error) && !has_server(layout) && !is_pod(layout))
-        return bad_input(
-            "no Quorate cluster found; create one with quorate up" + in_dir(layout) +
-                " (from a backup: add --from STORE), or specify another directory with --dir" +
-                (installed_dir().empty() ? "; for an etcd that systemd runs, see quorate adopt plan"
-                                         : hint_at_server(layout)),
-            layout.home());
-    return {};
+    if (std::filesystem::exists(layout.setup(), error) || has_server(layout) || is_pod(layout))
+        return {};
+    // `quorate up` would ask to stop that etcd, which has its ports.
+    if (const auto other = distribution_with_etcd().value_or(std::nullopt))
+        return bad_input("no Quorate cluster found; this machine has the etcd of " + other->name +
+                             ", for which " + other->way_to_quorate,
+                         layout.home());
+    return bad_input(
+        "no Quorate cluster found; create one with quorate up" + in_dir(layout) +
+            " (from a backup: add --from STORE), or specify another directory with --dir" +
+            (installed_dir().empty() ? "; for an etcd that systemd runs, see quorate adopt plan"
+                                     : hint_at_server(layout)),
+        layout.home());
 }
 
 Result<void> must_have_joined(const machine::Layout& layout) {

@@ -8,6 +8,7 @@
 
 #include "adapters/base/password_file.hpp"
 #include "adapters/base/random.hpp"
+#include "adapters/base/set_aside.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/disk/examine.hpp"
 #include "adapters/kubeadm/paths.hpp"
@@ -432,6 +433,13 @@ class MemberAdoption {
         if (cause_) return failure_of(FailureCause::other, text_of(*cause_) + "; " + outcome);
         std::cout << outcome << "\nQuorate's files are in "
                   << (layout_.root() / "set-aside").string() << std::endl;
+        if (etcd_)
+            if (const auto kept = etcd_->data_directory() / "set-aside";
+                !kept_in(kept).value_or(std::vector<Kept>()).empty())
+                std::cout << "etcd's data from before a repair or a restore stays in "
+                          << kept.string() << " until you delete it" << std::endl;
+        std::cout << "a backup that Quorate has made ends with the last adopted member"
+                  << std::endl;
         return {};
     }
 

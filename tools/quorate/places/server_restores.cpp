@@ -4,6 +4,7 @@
 #include "adapters/base/files.hpp"
 #include "adapters/base/opened_files.hpp"
 #include "adapters/config/quota.hpp"
+#include "adapters/kubeadm/shared_settings.hpp"
 #include "adapters/machine/desired.hpp"
 #include "adapters/machine/record.hpp"
 #include "adapters/places/machine/backup_setup.hpp"
@@ -59,6 +60,10 @@ class ServerRestores final : public Restores {
         const std::uint32_t others = desired && desired->size() > 1 ? desired->size() - 1 : 0;
         const Span away = preview.read + (others > 0 ? seconds(7) : Span{});
         return RestoreTime{away, preview.read + away + (preview.copied + seconds(5)) * others};
+    }
+
+    bool restarts_control_plane() const override {
+        return present(kubeadm::settings_file(layout_));
     }
 
     Result<std::string> keep_plan(const PlannedRestore& planned) const override {

@@ -115,7 +115,8 @@ Result<RestorePreview> preview_restore(const Source& source, const ServingMember
 }
 
 std::string render(const RestorePreview& preview, const std::string& apply) {
-    const auto& [plan, content, changes, other, at, read, copied, takes, losses, auth] = preview;
+    const auto& [plan, content, changes, other, at, read, copied, takes, losses, auth,
+                 restarts_control_plane] = preview;
     std::string given_up = auth == AuthStep::admit_agents ? agent::admission_in_words() + "\n" : "";
     if (plan.without_quorum)
         given_up +=
@@ -139,8 +140,13 @@ std::string render(const RestorePreview& preview, const std::string& apply) {
            (takes ? "for about " + in_seconds(takes->away) +
                         ", and all replicas will be back after about " + in_seconds(takes->whole)
                   : "during the restore") +
-           ". Stop API servers before the restore and start them afterwards: they cache objects in "
-           "memory.\n" +
+           (restarts_control_plane
+                ? ". Quorate then restarts the control plane on each node, and kubectl fails until "
+                  "that is ready. If this state is from before the adoption, run sudo quorate "
+                  "adopt "
+                  "apply afterwards.\n"
+                : ". Stop API servers before the restore and start them afterwards: they cache "
+                  "objects in memory.\n") +
            (changes ? "To bring back only some keys and keep all others, plan with --key or "
                       "--prefix.\n"
                     : "") +
@@ -148,7 +154,8 @@ std::string render(const RestorePreview& preview, const std::string& apply) {
 }
 
 Json json_of(const RestorePreview& preview) {
-    const auto& [plan, content, changes, other, at, read, copied, takes, losses, auth] = preview;
+    const auto& [plan, content, changes, other, at, read, copied, takes, losses, auth,
+                 restarts_control_plane] = preview;
     Json json = {{"snapshot", plan.name},
                  {"revision", content.revision.value},
                  {"keys", content.keys},

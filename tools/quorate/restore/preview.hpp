@@ -30,6 +30,7 @@ struct RestorePreview {
     std::optional<RestoreTime> takes;  // nullopt: not known
     std::vector<Loss> losses;          // each needs consent
     AuthStep auth = AuthStep::keep;
+    bool restarts_control_plane = false;
 };
 
 // Writes the snapshot to `folder`/snapshot.db. `member`: serves today's data; null: none does.

@@ -42,6 +42,8 @@ class Restores {
     virtual std::optional<RestoreTime> expected_time(const RestorePreview&) const {
         return std::nullopt;
     }
+    // The servers restart the API servers beside them after a restore.
+    virtual bool restarts_control_plane() const { return false; }
 
     // Returns the command that carries the plan out. It names all of the plan unless that is kept.
     virtual Result<std::string> keep_plan(const PlannedRestore& planned) const = 0;

@@ -2,6 +2,11 @@
 #include "tools/quorate/remote/certificates.hpp"
 #include <iostream>
 #include <nlohmann/json.hpp>
+#include "adapters/base/utc_stamp.hpp"
+#include "adapters/config/owners_etcd.hpp"
+#include "adapters/kubeadm/node.hpp"
+#include "adapters/kubeadm/paths.hpp"
+#include "adapters/pki/pki.hpp"
 #include "adapters/questions/json_fields.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/print/render.hpp"
@@ -33,11 +38,32 @@ CertificateRows rows_of_folder(const CertificateFolder& folder) {
     return rows;
 }
 
+// A newline before each file. Empty: this machine has no adopted etcd with certificates.
+std::string ends_of_owners_certificates(const Remote& target) {
+    const auto folder = target.own_folder();
+    const auto etcd = folder
+                          ? agent::read_owners_etcd(machine::Layout(*folder)).value_or(std::nullopt)
+                          : std::nullopt;
+    if (!etcd) return {};
+    std::set<std::filesystem::path> files = etcd->certificate_files();
+    if (kubeadm::replaces_static_pod(etcd->start())) files.insert(kubeadm::api_server_certificate);
+    std::string lines;
+    for (const std::filesystem::path& file : files) {
+        const auto validity = pki::validity_of(file);
+        lines += "\n  " + (validity ? file.string() + " ends " + utc_text(validity->end)
+                                    : text_of(validity.error()));
+    }
+    return lines;
+}
+
 Result<void> print_certificates(const Remote& target, const CertificateFolder& folder,
                                 const OutputFormat& format) {
     if (printed(format, encoded(folder))) return {};
     std::cout << render_table(rows_of_folder(folder));
-    if (folder.ca_stage == pki::Stage::settled)
+    const std::string owners = ends_of_owners_certificates(target);
+    if (folder.ca_stage == pki::Stage::settled && !owners.empty())
+        std::cout << "the adopted etcd uses none of these, but its owner's:" << owners;
+    else if (folder.ca_stage == pki::Stage::settled)
         std::cout << "to give a program a certificate of its own, run: "
                   << target.command("client add NAME");
     else if (folder.ca_stage == pki::Stage::next_is_trusted)

@@ -161,6 +161,7 @@ class RestoreCommand {
         auto preview = QUORATE_TRY(preview_whole(source, member ? &*member : nullptr));
         if (auto fits = restores_.check_size(*scratch_ / "snapshot.db"); !fits)
             return unusable(fits.error());
+        preview.restarts_control_plane = restores_.restarts_control_plane();
         RestorePlan& plan = preview.plan;
         if (member)
             preview.takes = restores_.expected_time(preview);

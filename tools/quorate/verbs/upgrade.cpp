@@ -47,6 +47,10 @@ class Upgrade {
         const auto status = target_.status();
         const std::vector<Version> running =
             status ? running_releases(*status) : std::vector<Version>();
+        if (running.empty() && arguments_.only_plans)
+            std::cout << "no member serves, so it is unknown whether that etcd can follow the last "
+                         "one; an agent starts none that cannot"
+                      << std::endl;
         if (running.empty()) return restart_once();
         // A prepared downgrade may be the reason why the cluster is not steady.
         if ((status->phase == agent::Phase::steady || older_format_in(*status)) &&
