@@ -33,10 +33,15 @@ using Seconds = std::chrono::duration<double>;
 constexpr long forwarded_connections_max = 1024;
 constexpr std::size_t forwarding_buffer_size = 16 << 10;
 constexpr std::chrono::milliseconds forwarding_check_period{50};
-// TLS hides whether a request is in flight, so only a pause shows that none is. A busy connection
-// has no long one, and must not depend on another machine for ever.
-constexpr Seconds first_pause{3};
-constexpr Seconds pause_halves_in{5};
+// TLS hides whether a request is in flight. Probably none is in a pause after an answer. A busy
+// connection has no long pause, and must not depend on another machine for ever. The first pause is
+// short: if it shrank from a long one, it would end just when a regular client asks again.
+constexpr Seconds first_pause{0.1};
+constexpr Seconds pause_halves_in{10};
+constexpr Seconds last_pause_after{60};
+constexpr Seconds answer_comes_within{10};  // by default etcd gives a request up after 7 s
+// Neither request nor answer: a WINDOW_UPDATE and two PINGs of HTTP/2 in one record of TLS 1.3.
+constexpr std::size_t flow_control_size_max = 13 + 2 * 17 + 22;
 constexpr Seconds client_waits{20};  // gRPC has given the connection up by then
 
 // Of the sockets that share an address, the kernel gives new connections to this one. They are
@@ -73,8 +78,7 @@ class ForwardedConnection : public std::enable_shared_from_this<ForwardedConnect
         if (!url_ && target_->leader) connect(*target_->leader);
         if (!target_->is_closed && (!target_->leader || target_->leader == url_))
             wanted_at_ = now;
-        else if (!leader_is_connected_ ||
-                 now - active_at_ >= first_pause / std::exp2((now - wanted_at_) / pause_halves_in))
+        else if (!leader_is_connected_ || is_at_a_pause(now))
             return end();
         timer_.expires_after(forwarding_check_period);
         timer_.async_wait([self = shared_from_this()](error_code) { self->check(); });
@@ -82,6 +86,21 @@ class ForwardedConnection : public std::enable_shared_from_this<ForwardedConnect
 
   private:
     using Buffer = std::array<char, forwarding_buffer_size>;
+
+    bool is_at_a_pause(SteadyClock::time_point now) const {
+        const Seconds unwanted_for = now - wanted_at_;
+        if (unwanted_for >= last_pause_after) return true;
+        // A former leader may never answer.
+        if (target_->is_closed && asked_at_ && now - *asked_at_ < answer_comes_within) return false;
+        return now - active_at_ >= first_pause / std::exp2(unwanted_for / pause_halves_in);
+    }
+
+    void note_bytes(const tcp::socket& from, std::size_t size) {
+        active_at_ = SteadyClock::now();
+        if (size <= flow_control_size_max) return;
+        asked_at_ =
+            &from == &client_ ? std::optional(asked_at_.value_or(active_at_)) : std::nullopt;
+    }
 
     void connect(const etcd::Url& url) {
         url_ = url;
@@ -109,7 +128,7 @@ class ForwardedConnection : public std::enable_shared_from_this<ForwardedConnect
         from.async_read_some(asio::buffer(buffer),
                              [&, written](error_code error, std::size_t size) {
                                  if (error) return end();
-                                 active_at_ = SteadyClock::now();
+                                 note_bytes(from, size);
                                  asio::async_write(to, asio::buffer(buffer, size), written);
                              });
     }
@@ -132,6 +151,7 @@ class ForwardedConnection : public std::enable_shared_from_this<ForwardedConnect
     bool leader_is_connected_ = false;
     SteadyClock::time_point active_at_ = SteadyClock::now();
     SteadyClock::time_point wanted_at_ = SteadyClock::now();
+    std::optional<SteadyClock::time_point> asked_at_;  // of the first request since the last answer
     Buffer requests_;
     Buffer answers_;
 };

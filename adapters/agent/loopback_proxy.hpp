@@ -34,8 +34,9 @@ class LoopbackProxy {
     bool shares_port_with_next_etcd();
     // nullopt: new connections wait. Those to a former leader end at a pause, as after close().
     void forward_to(std::optional<etcd::Url> leader);
-    // New connections reach etcd from now on. Each open one ends at its next pause, so that its
-    // client connects again without a request in flight. After a minute, any moment is a pause.
+    // New connections reach etcd from now on. Each open one ends at a pause after an answer, so
+    // that its client connects again without a request in flight. After a minute, any moment is a
+    // pause.
     void close();
 
     bool listens() const { return static_cast<bool>(listener_); }

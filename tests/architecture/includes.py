@@ -94,7 +94,7 @@ WIDE = [
 ]
 
 # The parts of tools/quorate, from the bottom up: folders, and the files beside them. Each includes only earlier ones.
-COMMAND_LAYERS = ("accept_loss home etcd_access user distributions systemd print remote restore rollout migration "
+COMMAND_LAYERS = ("accept_loss distribution_table home etcd_access user distributions systemd print remote restore rollout migration "
                   "clients kubernetes places salvage_plan salvage server adopt up guide verbs plugin main").split()
 
 # Libraries that only these files may include, and why.
@@ -111,8 +111,8 @@ ONLY = [
     (r"curl/", r"adapters/(http|kube)/client\.cpp$", "one place sends HTTP requests, one calls the Kubernetes API"),
     (r"boost/beast", r"adapters/http/server\.cpp$", "one place parses HTTP requests"),
     (r"spawn\.h$", r"adapters/(base/spawn|process/\w+)\.cpp$", "adapters/base/spawn.hpp starts helper programs"),
-    (r"boost/asio", r"adapters/base/loop\.cpp$|tools/xv/proxies\.cpp$",
-     "Asio takes seconds to compile: it stays behind adapters/base/loop.hpp"),
+    (r"boost/asio", r"adapters/(base/loop|agent/loopback_proxy)\.cpp$|tools/xv/proxies\.cpp$",
+     "Asio takes seconds to compile: it stays behind adapters/base/loop.hpp, or in a file that is compiled alone"),
 ]
 
 # What the pure core may use of the standard library: nothing that reads a clock, draws random numbers, does I/O,

@@ -5,8 +5,8 @@ usage: api_server_bench.py ROOT QUORATE
 
 It runs on the nodes of tests/deploy/kubeadm_nodes.py, with a control plane only on the first, and prints
 the table of docs/development/decisions/endpoints-of-api-servers.md. QUORATE_ROUNDS is the number of
-times that each fault happens; the default is 3. QUORATE_WAY is a part of the name of the ways to measure.
-QUORATE_MIB is data beside that of Kubernetes; the default is 0.
+times that each fault happens; the default is 3. QUORATE_WAY is a pattern for the names of the ways to measure.
+QUORATE_FAULT is one for the faults. QUORATE_MIB is data beside that of Kubernetes; the default is 0.
 
 The first way is kubeadm before the adoption. There a script replaces the member, as fast as it can be done:
 it keeps the pod, and adds a voter.
@@ -15,6 +15,7 @@ it keeps the pod, and adds a voter.
 import contextlib
 import os
 import pathlib
+import re
 import sys
 import time
 
@@ -28,6 +29,7 @@ MEMBERS = [f"{ADDRESSES[name]}:2379" for name in "abc"]
 UNADOPTED = "its own member, without Quorate"
 WAYS = {"its own member": OWN, "a redirect in the kernel": OWN, "etcd's gateway": "https://127.0.0.1:23790",
         "all members": ",".join("https://" + member for member in MEMBERS)}
+WANTED_WAYS = re.compile(os.environ.get("QUORATE_WAY", ""))
 REDIRECT = f"OUTPUT -d 127.0.0.1 -p tcp --dport 2379 -j DNAT --to {ADDRESSES['c']}"
 SILENCE_S = 20  # twice the time in which a lease must be renewed
 
@@ -112,6 +114,7 @@ class Endpoints(WithKubeadm):
     def print_rows(self):
         faults = (self.restart_own_member, self.defragment_own_member, self.replace_own_member,
                   self.silence_a_follower)
+        faults = [fault for fault in faults if re.search(os.environ.get("QUORATE_FAULT", ""), fault.__name__)]
         rounds = [[self.measure(fault) for fault in faults] for _ in range(int(os.environ.get("QUORATE_ROUNDS", 3)))]
         for fault, results in zip(faults, zip(*rounds)):
             lost, failed, longest = zip(*results)
@@ -126,7 +129,7 @@ class Endpoints(WithKubeadm):
         for number in range(int(os.environ.get("QUORATE_MIB", 0))):
             until("a put", lambda: self.a.etcdctl(f"put /other/{number} </root/value").returncode == 0)
         self.way = UNADOPTED
-        if os.environ.get("QUORATE_WAY", "") in self.way:
+        if WANTED_WAYS.search(self.way):
             members = ",".join(f"{name}=https://{ADDRESSES[name]}:2380" for name in "abc")
             self.a.must(f"sed -i 's|--initial-cluster=.*|--initial-cluster={members}\\n"
                         f"    - --initial-cluster-state=existing|' {MANIFEST}")
@@ -141,7 +144,7 @@ class Endpoints(WithKubeadm):
         self.in_network_of_a("echo 1 >/proc/sys/net/ipv4/conf/all/route_localnet;"
                              "iptables -t nat -A POSTROUTING -s 127.0.0.1 -o eth0 -j MASQUERADE")
         for self.way, servers in WAYS.items():
-            if os.environ.get("QUORATE_WAY", "") not in self.way:
+            if not WANTED_WAYS.search(self.way):
                 continue
             self.a.must(f"sed -i 's|--etcd-servers=.*|--etcd-servers={servers}|' "
                         "/etc/kubernetes/manifests/kube-apiserver.yaml")

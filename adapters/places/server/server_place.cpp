@@ -75,7 +75,7 @@ ReplicaAddress vacant_address(std::size_t ordinal, const ReplicaAddress& own) {
     return {name, like(own.peer_url), like(own.client_url)};
 }
 
-// Only under kubeadm is it known who connects there. Elsewhere a script of the owner may need the
+// Only under kubeadm are its clients known. Elsewhere a script of the owner may need the
 // answers of this very member. `own_url` must not lead there too, as a name could. A configuration
 // file makes etcd ignore the flag that shares the port.
 std::optional<etcd::Url> loopback_proxy_of(const agent::OwnersEtcd& etcd,

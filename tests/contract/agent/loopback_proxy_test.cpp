@@ -134,19 +134,23 @@ TEST_F(ProxyOnLoopback, FreesThePortAtOnce) {
     EXPECT_TRUE(listener_at(port, proxy.shares_port_with_next_etcd()));
 }
 
-TEST_F(ProxyOnLoopback, EndsAnIdleConnectionWhileABusyOneGoesOn) {
+TEST_F(ProxyOnLoopback, EndsAnIdleConnectionWhileOneWaitsForItsAnswer) {
     proxy.listen(false);
     proxy.forward_to(url_at(port_of(leader)));
-    const FileDescriptor busy = connect();
+    const FileDescriptor waiting = connect();
     const FileDescriptor its_server = accepted_by(leader);
+    std::array<char, 100> request{};
+    ASSERT_EQ(::send(waiting.get(), request.data(), request.size(), 0), 100);
+    ASSERT_EQ(::recv(its_server.get(), request.data(), request.size(), MSG_WAITALL), 100);
     const FileDescriptor idle = connect();
     const FileDescriptor idle_server = accepted_by(leader);
     ASSERT_TRUE(passes_a_byte(idle, idle_server));
     proxy.close();
-    for (pollfd ends{idle.get(), POLLIN, 0}; ::poll(&ends, 1, 10) == 0;)
-        ASSERT_TRUE(passes_a_byte(busy, its_server));
-    EXPECT_TRUE(passes_a_byte(its_server, busy));
-    EXPECT_TRUE(is_closed_by_its_peer(busy));
+    ASSERT_TRUE(is_closed_by_its_peer(idle));
+    EXPECT_TRUE(passes_a_byte(its_server, waiting));
+    ASSERT_EQ(::send(its_server.get(), request.data(), request.size(), 0), 100);
+    EXPECT_EQ(::recv(waiting.get(), request.data(), request.size(), MSG_WAITALL), 100);
+    EXPECT_TRUE(is_closed_by_its_peer(waiting));
 }
 
 TEST_F(ProxyOnLoopback, EndsAConnectionToAFormerLeader) {
