@@ -1,6 +1,7 @@
 #include "adapters/status/claims.hpp"
 
 #include <algorithm>
+#include <map>
 #include <set>
 
 #include "adapters/status/causes.hpp"
@@ -124,6 +125,25 @@ void doubt_replacements(std::vector<CheckResult>& results, const ClusterStatus& 
     if (!format || members == results.end() || members->truth != Truth::holds) return;
     members->truth = Truth::unknown;
     members->what = "no replacement can join while the data has the format of " + format->stored;
+}
+
+// An empty volume gets no etcd that is older than all others (rule U05).
+void doubt_replica_that_is_behind(std::vector<CheckResult>& results, const ClusterStatus& status) {
+    std::multimap<Version, Ordinal> releases;
+    for (const MemberReport& member : status.members)
+        if (votes_and_serves(member) && !member.etcd_version.empty())
+            releases.emplace(minor_of(parse_version(member.etcd_version)), member.ordinal);
+    if (running_operation(status) != nullptr || releases.size() < 2) return;
+    const auto& [oldest, replica] = *releases.begin();
+    const Version next = std::next(releases.begin())->first;
+    for (CheckResult& result : results)
+        if (oldest < next && result.check == Check::members && result.replica == replica &&
+            result.truth == Truth::holds) {
+            result.truth = Truth::unknown;
+            result.what = "it runs etcd " + minor_text(oldest) +
+                          " and all others a newer release, so its replacement might not join";
+            result.next_step = {"upgrade it to etcd " + minor_text(next)};
+        }
 }
 
 // An agent knows only what it reads. The writer's report shows what it should have read.
@@ -272,6 +292,7 @@ void add_claims(ClusterStatus& status, const std::vector<CheckResult>& outside) 
     order_pods_that_go(facts.results, status);
     compare_with_writer(facts.results, status);
     doubt_replacements(facts.results, status);
+    doubt_replica_that_is_behind(facts.results, status);
     facts.results.push_back(check_nodes(status, facts.results));
     facts.results.push_back(check_voters(status));
     facts.results.push_back(check_backup_runs(status.backup));
@@ -308,6 +329,8 @@ std::vector<ClaimVerdict> claims_seen_by(const AgentStatus& own) {
     AgentStatus seen = own;
     std::vector<CheckResult>& results = seen.evidence.results;
     doubt_replacements(results, {.members = own.view.members, .operation = own.view.operation});
+    doubt_replica_that_is_behind(results,
+                                 {.members = own.view.members, .operation = own.view.operation});
     const auto read = std::ranges::find(results, Check::backup_read, &CheckResult::check);
     // One agent judges only the checks of each replica, so this result takes the place of one.
     if (const CheckResult runs = check_backup_runs(own.backup);

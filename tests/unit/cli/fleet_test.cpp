@@ -134,6 +134,15 @@ TEST_F(Fleet, APreparedDowngradeIsNotHealthy) {
     expect_unknown(row(), "no replacement can join");
 }
 
+TEST_F(Fleet, TheLastReplicaOfAnOlderReleaseIsNotHealthy) {
+    for (agent::AgentStatus& one : agents) {
+        one.self.etcd_version = one.self.ordinal == Ordinal{0} ? "3.6.16" : "3.7.3";
+        for (agent::MemberReport& member : one.view.members)
+            member.etcd_version = member.ordinal == Ordinal{0} ? "3.6.16" : "3.7.3";
+    }
+    expect_unknown(row(), "its replacement might not join");
+}
+
 TEST_F(Fleet, TheBackupIsOkOnlyWhileTheLeaderRunsItAndAllReadIt) {
     back_up();
     EXPECT_EQ(row().backup, agent::BackupState::ok);
