@@ -21,7 +21,7 @@
 #include "core/findings.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/cli/replica_names.hpp"
-#include "tools/quorate/distributions.hpp"
+#include "tools/quorate/distribution_table.hpp"
 
 namespace quorate::cli {
 namespace {
