@@ -109,7 +109,9 @@ class Endpoints(WithKubeadm):
         self.client.await_write()
         for failure in self.client.failures:
             print(f"{fault.__name__}: {failure}", file=sys.stderr, flush=True)
-        return self.holder_of_the_lease() != holder, len(self.client.failures), self.client.longest_s
+        result = self.holder_of_the_lease() != holder, len(self.client.failures), self.client.longest_s
+        print(f"{self.way}: {fault.__name__}: {result}", file=sys.stderr, flush=True)
+        return result
 
     def print_rows(self):
         faults = (self.restart_own_member, self.defragment_own_member, self.replace_own_member,

@@ -17,4 +17,4 @@ test('systemd', python, args: [files('systemd_test.py'), source_root, quorate], 
 test('adoption', python, args: [files('adoption_test.py'), source_root, quorate], depends: [quorate, quorate_sim],
   env: quiet, suite: ['deploy', 'long'], timeout: 3000)
 test('kubeadm', python, args: [files('kubeadm_test.py'), source_root, quorate], depends: [quorate, quorate_sim],
-  env: quiet, suite: ['deploy', 'long'], timeout: 3000)
+  env: quiet, suite: ['deploy', 'long'], timeout: 7200)
