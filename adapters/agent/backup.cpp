@@ -9,6 +9,7 @@
 #include "adapters/http/client.hpp"
 #include "adapters/pki/signing_key.hpp"
 #include "adapters/status/prompt.hpp"
+#include "core/rules/backup/read_back.hpp"
 #include "core/rules/backup/stored_backup.hpp"
 
 namespace quorate::agent {
@@ -254,9 +255,15 @@ void Backup::follow_readings(const ReplicaEvidence& evidence) {
     if (read == evidence.results.end()) return;
     if (read->truth == Truth::holds) has_restarted_for_damage_ = false;
     const bool has_no_backup = !evidence.backup || evidence.backup->state.snapshot.empty();
-    if (read->truth != Truth::fails || !has_no_backup || phase_ != ProgramPhase::started ||
-        progress_.snapshot.empty() || !progress_.trouble.empty() ||
-        std::exchange(has_restarted_for_damage_, true))
+    if (!has_no_backup || phase_ != ProgramPhase::started || progress_.snapshot.empty() ||
+        !progress_.trouble.empty())
+        return;
+    // In the first minutes of an agent, a reading of an empty store is unknown and does not fail.
+    const bool is_gone =
+        read->truth == Truth::unknown && evidence.backup &&
+        misses_snapshot(evidence.backup->state, read->age,
+                        {progress_.snapshot, clock::since_boot() - snapshot_since_});
+    if ((read->truth != Truth::fails && !is_gone) || std::exchange(has_restarted_for_damage_, true))
         return;
     log_line_(log::Level::warning, "backup: checks the store again, because " + read->what);
     stop();

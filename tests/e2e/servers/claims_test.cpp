@@ -72,6 +72,22 @@ TEST_F(ClaimsOfServers, ThatFindADamagedSnapshotLeadToANewOneAtOnce) {
     await_status_with("one may fail; backed up ");
 }
 
+TEST_F(ClaimsOfServers, ThatFindAnEmptiedStoreLeadToANewSnapshotAtOnce) {
+    form_empty(3);
+    const std::filesystem::path store = dir() / "store";
+    std::filesystem::create_directory(store);
+    at('a').must({"backup", "enable", store});
+    await_status_with("one may fail; backed up ");
+    const std::string first = status(at('a'))["backup"]["snapshot"];
+    for (const auto& object : std::filesystem::directory_iterator(store))
+        std::filesystem::remove_all(object);
+    await("another snapshot", [&] {
+        const std::string now = status(at('a'))["backup"].value("snapshot", "");
+        return !now.empty() && now != first;
+    });
+    await_status_with("one may fail; backed up ");
+}
+
 TEST_F(ClaimsOfServers, FailWhileOneServerCouldNotWriteTheBackup) {
     form_empty(3);
     const std::string store = dir() / "store";
