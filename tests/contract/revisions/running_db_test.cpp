@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include <atomic>
 #include <map>
 #include <random>
 #include <thread>
@@ -71,17 +72,24 @@ TEST_F(RunningMember, HasEtcdsHashWhileItIsCompacted) {
     const Revision at = write(1500, dice);
     std::map<Revision, std::uint32_t> of_etcd{{{-1}, must(client().hash(at, patience)).hash}};
     std::vector<ContentHash> of_file;
+    std::atomic<bool> has_read = false;
     {
         const std::jthread reader([&](const std::stop_token& stop) {
             while (!stop.stop_requested())
-                if (const auto hash = hash_running_db(data(), at)) of_file.push_back(*hash);
+                if (const auto hash = hash_running_db(data(), at)) {
+                    of_file.push_back(*hash);
+                    has_read = true;
+                }
         });
         for (Revision first{50}; first < at; first.value += 50) {
             must(client().compact(first, patience));
             of_etcd[first] = must(client().hash(at, patience)).hash;
+            // On a busy machine, compactions without a pause would overtake every reading.
+            if (first.value % 250 != 0) continue;
+            has_read = false;
+            ASSERT_TRUE(quorate::test::eventually([&] { return has_read.load(); }));
         }
     }
-    ASSERT_FALSE(of_file.empty());
     for (const ContentHash& one : of_file)
         ASSERT_EQ(one.hash, of_etcd.at(one.compact_revision)) << one.compact_revision.value;
 }
