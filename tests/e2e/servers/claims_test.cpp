@@ -57,35 +57,39 @@ TEST_F(ClaimsOfServers, FailWhileOneServerHasAnotherDirectoryAsTheStore) {
     await_status_with("healthy: ");
 }
 
-TEST_F(ClaimsOfServers, ThatFindADamagedSnapshotLeadToANewOneAtOnce) {
+struct ClaimsOfAHarmedStore : ClaimsOfServers {
+    std::filesystem::path store() const { return dir() / "store"; }
+
+    // Returns the name of the first snapshot.
+    std::string back_up() {
+        std::filesystem::create_directory(store());
+        at('a').must({"backup", "enable", store()});
+        await_status_with("one may fail; backed up ");
+        return status(at('a'))["backup"]["snapshot"];
+    }
+
+    void await_snapshot_after(const std::string& first) {
+        await("another snapshot", [&] {
+            const std::string now = status(at('a'))["backup"].value("snapshot", "");
+            return !now.empty() && now != first;
+        });
+        await_status_with("one may fail; backed up ");
+    }
+};
+
+TEST_F(ClaimsOfAHarmedStore, LeadToANewSnapshotAtOnceIfTheLastIsDamaged) {
     form(3);
-    const std::filesystem::path store = dir() / "store";
-    std::filesystem::create_directory(store);
-    at('a').must({"backup", "enable", store});
-    await_status_with("one may fail; backed up ");
-    const std::string first = status(at('a'))["backup"]["snapshot"];
-    std::filesystem::resize_file(store / (first + ".db.zst"), 0);
-    await("another snapshot", [&] {
-        const std::string now = status(at('a'))["backup"].value("snapshot", "");
-        return !now.empty() && now != first;
-    });
-    await_status_with("one may fail; backed up ");
+    const std::string first = back_up();
+    std::filesystem::resize_file(store() / (first + ".db.zst"), 0);
+    await_snapshot_after(first);
 }
 
-TEST_F(ClaimsOfServers, ThatFindAnEmptiedStoreLeadToANewSnapshotAtOnce) {
+TEST_F(ClaimsOfAHarmedStore, LeadToANewSnapshotAtOnceIfItWasEmptied) {
     form_empty(3);
-    const std::filesystem::path store = dir() / "store";
-    std::filesystem::create_directory(store);
-    at('a').must({"backup", "enable", store});
-    await_status_with("one may fail; backed up ");
-    const std::string first = status(at('a'))["backup"]["snapshot"];
-    for (const auto& object : std::filesystem::directory_iterator(store))
+    const std::string first = back_up();
+    for (const auto& object : std::filesystem::directory_iterator(store()))
         std::filesystem::remove_all(object);
-    await("another snapshot", [&] {
-        const std::string now = status(at('a'))["backup"].value("snapshot", "");
-        return !now.empty() && now != first;
-    });
-    await_status_with("one may fail; backed up ");
+    await_snapshot_after(first);
 }
 
 TEST_F(ClaimsOfServers, FailWhileOneServerCouldNotWriteTheBackup) {
