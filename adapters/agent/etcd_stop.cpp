@@ -7,6 +7,7 @@
 
 #include "adapters/clock/clock.hpp"
 #include "adapters/etcd/held_watch.hpp"
+#include "adapters/process/port_users.hpp"
 
 namespace quorate::agent {
 namespace {
@@ -15,12 +16,15 @@ constexpr Span status_limit = seconds(1);
 // No further successor is tried after this long.
 constexpr Span handover_limit = seconds(3);
 constexpr Span drain_period = seconds(1);
+constexpr Span port_check_period = milliseconds(200);
 // Requests that were proposed before the removal are applied before it.
 constexpr Span settle_period = milliseconds(300);
 constexpr Span hold_limit = seconds(10);  // etcd ends the watch before
 
-std::uint16_t port_in(const std::string& url) {
-    return static_cast<std::uint16_t>(std::atoi(url.c_str() + url.rfind(':') + 1));
+process::PortUsers users_of_client_port(const AgentConfig& config) {
+    const std::string& url = config.network.own_client_url;
+    return process::users_of_port(
+        static_cast<std::uint16_t>(std::atoi(url.c_str() + url.rfind(':') + 1)));
 }
 
 // The voters other than `own`, `preferred` first.
@@ -94,12 +98,23 @@ void EtcdStop::drain(process::Child& etcd, std::function<void()> drained) {
 }
 
 void EtcdStop::terminate(Span grace, bool still_leads) {
+    const std::size_t addresses = users_of_client_port(config_).listeners.size();
     static_cast<void>(etcd_->signal(SIGTERM).has_value());
     kill_timer_.set(grace, [this] { kill(); });
     // A leader that is killed costs an election. One that is left alone hands over by itself.
-    if (still_leads) return;
-    drain_timer_.set(drain_period, [this] {
-        streams_were_cut_ = process::port_has_connections(port_in(config_.network.own_client_url));
+    if (!still_leads) cut_streams_at(clock::since_boot() + drain_period, addresses);
+}
+
+void EtcdStop::cut_streams_at(Instant due, std::size_t addresses) {
+    drain_timer_.set(addresses > 1 ? port_check_period : drain_period, [this, due, addresses] {
+        const process::PortUsers users = users_of_client_port(config_);
+        const Instant now = clock::since_boot();
+        // An etcd that has closed no address hangs, and serves no client.
+        if (users.listeners.size() < addresses && users.has_loopback_clients &&
+            process::has_one_open(etcd_->pid(), users.loopback_listeners))
+            return cut_streams_at(now + drain_period, addresses);
+        if (addresses > 1 && now < due) return cut_streams_at(due, addresses);
+        streams_were_cut_ = users.has_clients;
         if (streams_were_cut_) kill();
     });
 }

@@ -5,6 +5,8 @@
 // 3. Requests in flight get a second to end. Watches and lease streams never end, and etcd would
 //    wait 7 s for them. So if clients are still connected then, etcd is killed, and they continue
 //    at another member. All that etcd has acknowledged is in its synced log.
+//    An etcd with several addresses closes them in turn. Clients at the loopback address have no
+//    other member, so while etcd still serves them there, the second does not begin.
 // 4. Otherwise etcd has the grace period to end by itself.
 #pragma once
 
@@ -40,6 +42,8 @@ class EtcdStop {
 
   private:
     void terminate(Span grace, bool still_leads);
+    // `addresses`: how many sockets listened at the client port before SIGTERM.
+    void cut_streams_at(Instant due, std::size_t addresses);
     void kill();
 
     Loop& loop_;

@@ -8,8 +8,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <cstdio>
-#include <fstream>
 #include <string>
 
 #include "adapters/base/reserve.hpp"
@@ -87,19 +85,4 @@ Result<bool> stop_leftover(const std::filesystem::path& pid_file, Span grace) {
 }
 
 // A line is "N: ADDRESS:PORT ADDRESS:PORT STATE ..." in hexadecimal (proc_net(5)).
-bool port_has_connections(std::uint16_t port) {
-    constexpr unsigned established = 1;
-    for (const char* table : {"/proc/net/tcp", "/proc/net/tcp6"}) {
-        std::ifstream in(table);
-        for (std::string line; std::getline(in, line);) {
-            unsigned local = 0;
-            unsigned state = 0;
-            if (std::sscanf(line.c_str(), " %*u: %*[0-9A-F]:%x %*s %x", &local, &state) == 2 &&
-                local == port && state == established)
-                return true;
-        }
-    }
-    return false;
-}
-
 }  // namespace quorate::process

@@ -44,7 +44,4 @@ std::optional<RecordedProcess> running_process(const std::filesystem::path& pid_
 // itself, unless that is zero, and then SIGKILL. True: there was such a process.
 Result<bool> stop_leftover(const std::filesystem::path& pid_file, Span grace);
 
-// Whether a TCP connection to this port is established in the caller's network namespace.
-bool port_has_connections(std::uint16_t port);
-
 }  // namespace quorate::process

@@ -186,6 +186,7 @@ class Client:
         self.tls = ssl.create_default_context(cafile=node.file(PKI + "/ca.crt"))
         self.tls.load_cert_chain(node.file("/root/admin.pem"))
         self.acknowledged, self.failures, self.seen, self.lists, self.longest_s = set(), [], set(), 0, 0
+        self.pause_s = 0.3  # between two writes
         self.writes_end, self.ends = threading.Event(), threading.Event()
         self.threads = [threading.Thread(target=work) for work in (self.write, self.follow)]
         for thread in self.threads:
@@ -201,7 +202,7 @@ class Client:
         return answer
 
     def write(self):
-        while not self.writes_end.wait(0.3):
+        while not self.writes_end.wait(self.pause_s):
             began = time.monotonic()
             try:
                 made = json.load(self.request(body={"metadata": {"generateName": "write-"}}))

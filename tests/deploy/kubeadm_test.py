@@ -283,6 +283,17 @@ class ThreeNodes(Adopted):
         self.assertEqual((self.client.failures, self.client.lists), ([], 1))
         self.assert_nothing_lost()
 
+    def test_restarts_of_its_member_fail_no_write_of_an_api_server(self):
+        self.adopt()
+        self.move_leader_to(self.nodes[1])
+        self.client.await_write()
+        self.client.failures, self.client.pause_s = [], 0
+        for _ in range(8):  # etcd closes its two addresses in a random order
+            self.a.must("systemctl restart etcd")
+            self.await_healthy()
+            self.client.await_write()
+        self.assertEqual(self.client.failures, [])
+
     def add(self, node):
         node.must(printed_command(self.a.must(*commands_in(PAGE, "## Add a node"))))
         self.join(node)
