@@ -4,6 +4,8 @@
 #include <charconv>
 #include <cstdint>
 
+#include "adapters/base/address.hpp"
+
 namespace quorate::etcd {
 namespace {
 
@@ -63,13 +65,9 @@ Result<Url> parse_url(std::string_view text) {
     return url;
 }
 
-bool is_loopback(const Url& url) {
-    return url.host == "localhost" || url.host == "::1" || url.host.starts_with("127.");
-}
-
 std::string url_for_others(const std::vector<std::string>& urls) {
     for (const std::string& text : urls)
-        if (const auto url = parse_url(text); url && !is_loopback(*url)) return text;
+        if (const auto url = parse_url(text); url && !is_loopback(url->host)) return text;
     return urls.empty() ? "" : urls.front();
 }
 

@@ -20,8 +20,6 @@ struct Url {
 // Accepts http or https://HOST:PORT with an optional final slash.
 Result<Url> parse_url(std::string_view text);
 
-bool is_loopback(const Url& url);
-
 // Of the URLs that a member advertises, the first that is not on loopback, or else the first.
 std::string url_for_others(const std::vector<std::string>& urls);
 

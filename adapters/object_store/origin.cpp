@@ -46,11 +46,6 @@ bool is_ip_address(const std::string& host) {
     return host.starts_with('[') || ::inet_pton(AF_INET, host.c_str(), &address) == 1;
 }
 
-bool is_loopback(const std::string& host) {
-    if (is_ip_address(host)) return host.starts_with("127.") || host == "[::1]";
-    return host == "localhost" || host.ends_with(".localhost");
-}
-
 std::optional<std::string> follow_location(const std::string& url, const std::string& location) {
     const auto from = origin_of(url);
     if (!from || location.empty()) return std::nullopt;

@@ -25,9 +25,6 @@ std::string_view after_origin(std::string_view url);
 
 bool is_ip_address(const std::string& host);
 
-// Whether the host is localhost, a name below it, or a loopback address.
-bool is_loopback(const std::string& host);
-
 // The absolute URL that `location`, from an answer to `url`, stands for. nullopt: it is empty or
 // has no valid origin, or it leads from https to http.
 std::optional<std::string> follow_location(const std::string& url, const std::string& location);

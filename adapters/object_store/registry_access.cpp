@@ -1,5 +1,6 @@
 #include "adapters/object_store/registry_access.hpp"
 
+#include "adapters/base/address.hpp"
 #include "adapters/base/base64.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/url.hpp"

@@ -4,6 +4,7 @@
 
 #include <array>
 
+#include "adapters/base/address.hpp"
 #include "adapters/base/base64.hpp"
 #include "adapters/base/sha256.hpp"
 #include "adapters/base/url.hpp"

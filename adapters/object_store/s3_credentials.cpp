@@ -6,6 +6,7 @@
 #include <fstream>
 #include <sstream>
 
+#include "adapters/base/address.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/url.hpp"
 #include "adapters/base/utc_stamp.hpp"

@@ -101,10 +101,6 @@ Result<std::string> resolve(const std::string& host) {
     return address_text(found->ai_addr);
 }
 
-bool is_loopback(const std::string& host) {
-    return host == "localhost" || host == "::1" || host.starts_with("127.");
-}
-
 std::vector<std::string> interface_addresses() {
     std::vector<std::string> addresses;
     ifaddrs* all = nullptr;

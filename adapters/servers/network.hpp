@@ -60,9 +60,6 @@ std::optional<std::string> as_address(const std::string& text);
 // Asks DNS, unless it is an address. Blocks.
 Result<std::string> resolve(const std::string& host);
 
-// A name or an address at which each machine finds itself.
-bool is_loopback(const std::string& host);
-
 // Of the interfaces that are up, without loopback and link-local ones; at most 32.
 std::vector<std::string> interface_addresses();
 // The own address on the route to that one; empty: there is no route.

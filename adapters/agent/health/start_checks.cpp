@@ -11,6 +11,7 @@
 #include <sstream>
 
 #include "adapters/agent/health/disk_probe.hpp"
+#include "adapters/base/address.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/own_program.hpp"
 #include "adapters/base/wording.hpp"
@@ -254,7 +255,7 @@ CheckOutcome check_listens_for_clients(const AgentConfig& config) {
         const auto url = etcd::parse_url(text);
         if (!wanted || !url) return check_passes();
         if (url->tls == wanted->tls && url->port == wanted->port &&
-            (!etcd::is_loopback(*url) || etcd::is_loopback(*wanted)))
+            (!is_loopback(url->host) || is_loopback(wanted->host)))
             return check_passes();
     }
     return check_fails(

@@ -7,6 +7,7 @@
 #include <thread>
 #include <tuple>
 
+#include "adapters/base/address.hpp"
 #include "adapters/base/loop.hpp"
 #include "adapters/base/random.hpp"
 #include "adapters/base/scratch.hpp"

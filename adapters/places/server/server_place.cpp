@@ -5,6 +5,7 @@
 #include <sstream>
 
 #include "adapters/agent/certificates.hpp"
+#include "adapters/base/address.hpp"
 #include "adapters/base/reserve.hpp"
 #include "adapters/etcd/client.hpp"
 #include "adapters/etcd/url.hpp"
@@ -82,12 +83,12 @@ std::optional<etcd::Url> loopback_proxy_of(const agent::OwnersEtcd& etcd,
                                            const std::string& own_url) {
     const auto own = etcd::parse_url(own_url);
     if (!kubeadm::replaces_static_pod(etcd.start()) || !etcd.config_file().empty() || !own ||
-        etcd::is_loopback(*own) || !as_address(own->host))
+        is_loopback(own->host) || !as_address(own->host))
         return std::nullopt;
     std::istringstream list(etcd.option("listen-client-urls"));
     for (std::string text; std::getline(list, text, ',');)
         if (const auto url = etcd::parse_url(text);
-            url && etcd::is_loopback(*url) && url->tls == own->tls)
+            url && is_loopback(url->host) && url->tls == own->tls)
             return *url;
     return std::nullopt;
 }

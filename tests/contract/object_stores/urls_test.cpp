@@ -1,4 +1,5 @@
 // Which URLs are accepted, what is printed of them, and where a server may send a client.
+#include "adapters/base/address.hpp"
 #include "adapters/base/url.hpp"
 #include "adapters/object_store/origin.hpp"
 #include "tests/contract/object_stores/fixture.hpp"

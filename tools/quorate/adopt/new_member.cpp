@@ -5,6 +5,7 @@
 #include <array>
 #include <iostream>
 
+#include "adapters/base/address.hpp"
 #include "adapters/base/password_file.hpp"
 #include "adapters/disk/examine.hpp"
 #include "adapters/disk/in_memory.hpp"
@@ -74,7 +75,7 @@ Result<void> check_has_no_data(const agent::OwnersEtcd& etcd) {
 
 Result<void> check_peer_host(const ReplicaAddress& member) {
     const std::string host = QUORATE_TRY(etcd::parse_url(member.peer_url)).host;
-    if (!servers::is_loopback(host) && servers::resolve(host)) return {};
+    if (!is_loopback(host) && servers::resolve(host)) return {};
     return refused(
         "is no address at which other machines find this one; correct "
         "initial-advertise-peer-urls",
@@ -88,7 +89,7 @@ Result<void> check_members_accept(const agent::EtcdKeys& keys,
         "no member answers; if they serve, correct the certificates of this unit, "
         "or --cacert, --cert and --cert-key";
     for (const ReplicaAddress& member : members) {
-        if (servers::is_loopback(QUORATE_TRY(etcd::parse_url(member.peer_url)).host))
+        if (is_loopback(QUORATE_TRY(etcd::parse_url(member.peer_url)).host))
             return refused("has the peer URL " + member.peer_url +
                                ", which no other machine reaches; on its machine, run sudo quorate "
                                "adopt undo, and then the step that sudo quorate adopt plan prints",

@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 #include <sstream>
 
+#include "adapters/base/address.hpp"
 #include "adapters/base/wording.hpp"
 #include "adapters/checkup/survey.hpp"
 #include "adapters/disk/examine.hpp"
@@ -63,14 +64,13 @@ Result<void> check_cluster(const AdoptionPlan& plan, const backup::ServingMember
 std::string address_for_peers(const agent::OwnersEtcd& etcd) {
     const std::string host = etcd::parse_url(etcd.client_url()).value_or(etcd::Url()).host;
     const auto address = servers::as_address(servers::resolve(host).value_or(""));
-    return address && !servers::is_loopback(*address) ? *address : servers::own_address({});
+    return address && !is_loopback(*address) ? *address : servers::own_address({});
 }
 
 bool peer_port_is_open_to_others(const agent::OwnersEtcd& etcd) {
     std::istringstream urls(etcd.option("listen-peer-urls"));
     for (std::string text; std::getline(urls, text, ',');)
-        if (const auto url = etcd::parse_url(text); url && !servers::is_loopback(url->host))
-            return true;
+        if (const auto url = etcd::parse_url(text); url && !is_loopback(url->host)) return true;
     return false;
 }
 
@@ -87,7 +87,7 @@ std::string etcdctl_for(const agent::OwnersEtcd& etcd) {
 std::optional<checkup::Finding> risk_of_peer_url(const agent::OwnersEtcd& etcd,
                                                  const ListedMember& member) {
     const auto listed = etcd::parse_url(member.peer_urls.front());
-    if (!listed || !servers::is_loopback(listed->host)) return std::nullopt;
+    if (!listed || !is_loopback(listed->host)) return std::nullopt;
     const std::string url =
         (listed->tls ? "https://" : "http://") +
         authority(etcd::Url{listed->tls, address_for_peers(etcd), listed->port});
