@@ -27,11 +27,13 @@ Result<void> write_readable(const std::filesystem::path& file, const std::string
 
 Result<bool> renew_if_due(const std::filesystem::path& certificate, const Ca& ca, Instant now) {
     const auto chain = certificates_in(QUORATE_TRY(read_file(certificate)).value_or(""));
-    if (chain.empty() || now < due_of(chain.front().get())) return false;
-    const Identity signer = QUORATE_TRY(owners_signer(ca, certificate));
+    if (chain.empty()) return false;
     X509* leaf = chain.front().get();
+    if (now >= begin_of(leaf) && now < due_of(leaf)) return false;
+    const Identity signer = QUORATE_TRY(owners_signer(ca, certificate));
     X509* issuer = signer.certificate.get();
-    if (!signed_by(leaf, issuer) || end_of(issuer) <= now || !needs_renewal(leaf, issuer, now))
+    if (!signed_by(leaf, issuer) || now < begin_of(issuer) || end_of(issuer) <= now ||
+        !needs_renewal(leaf, issuer, now))
         return false;
     QUORATE_TRY(sign_again(leaf, signer, now, certificate));
     std::string text;

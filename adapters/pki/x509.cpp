@@ -17,7 +17,8 @@
 namespace quorate::pki {
 namespace {
 
-constexpr Span backdate = hours(1);  // the clocks of two machines differ
+// The issuer's clock may be ahead by a time zone, as when a machine takes its local time for UTC.
+constexpr Span backdate = hours(24);
 constexpr Span ca_life = hours(24) * 3652;
 constexpr Span leaf_life = hours(24) * 365;
 

@@ -37,7 +37,8 @@ CheckOutcome link_outcome(const AgentConfig& config, const std::string& port, Or
     return check_fails(
         "it cannot open a new connection to the " + port + " of " + named({target}) + ": " + error,
         {std::string(config.home.empty() ? "let no firewall" : "let no NetworkPolicy") +
-         " block that port between the two; check also the route, the name and the certificates"});
+         " block that port between the two; check also the route, the name, the certificates and "
+         "both clocks"});
 }
 
 CheckOutcome check_own_certificates(const AgentConfig& config, etcd::Client& own,

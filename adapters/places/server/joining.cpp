@@ -44,7 +44,7 @@ constexpr Span listening_before_founding = milliseconds(3'500);
 // For a server that is only named, and not expected to start at the same time.
 constexpr Span silent_door_patience = seconds(10);
 constexpr Span quiet_waiting = seconds(15);
-// A new certificate is valid from an hour before it was made.
+// A clock that differs by more is wrong, and would date certificates and backups wrongly.
 constexpr Span clock_difference_max = minutes(30);
 // etcd allocates two log files of 64 MB at once.
 constexpr std::uintmax_t room_min_mib = 128;
@@ -193,7 +193,7 @@ Result<void> check_hello(const HelloExchange& exchange, const Token& token,
     const Instant own = clock::wall();
     if (own < hello.wall - clock_difference_max || own > hello.wall + clock_difference_max)
         return refused("its clock says " + utc_text(hello.wall) + ", and that of this machine " +
-                           utc_text(own) + "; set the clocks, or certificates will be refused",
+                           utc_text(own) + "; set the clocks",
                        exchange.named);
     QUORATE_TRY(check_ports_of_door(exchange, token, options));
     const Ports ports(options.port_base);

@@ -176,10 +176,10 @@ TEST_F(Pki, WithoutACaNoCertificateIsMade) {
     EXPECT_FALSE(ensure_certificate(dir, "agent-1", "agent-1.quorate", start));
 }
 
-TEST_F(Pki, CertificatesHoldForClocksAnHourBehind) {
+TEST_F(Pki, CertificatesHoldForClocksADayBehind) {
     ASSERT_TRUE(ensure(start));
     for (const char* name : {"ca.crt", "peer.crt", "client.crt"})
-        EXPECT_EQ(begin_of(dir / name), start - hours(1)) << name;
+        EXPECT_EQ(begin_of(dir / name), start - days(1)) << name;
 }
 
 TEST_F(Pki, SeveralAgentsMayStartAtOnce) {

@@ -73,6 +73,19 @@ TEST(KubeadmCertificate, IsRenewedOnlyWhenDueAndByItsOwnCaWhileThatLasts) {
     EXPECT_EQ(second.end - second.begin, first.end - first.begin);
 }
 
+TEST(KubeadmCertificate, IsRenewedAgainOnceAClockThatWasAheadIsCorrected) {
+    const test::TempDir dir;
+    const auto file = dir.path() / "peer.crt";
+    const pki::Ca ca = pki::make_ca().value();
+    ASSERT_TRUE(pki::issue_pair(file, ca, "a", {"a"}));
+    const pki::Validity first = pki::validity_of(file).value();
+    ASSERT_TRUE(pki::renew_if_due(file, ca, first.end).value());
+    EXPECT_FALSE(pki::renew_if_due(file, ca, Instant{}).value()) << "a clock that was never set";
+    const Instant corrected = first.begin + hours(48);
+    EXPECT_TRUE(pki::renew_if_due(file, ca, corrected).value());
+    EXPECT_LE(pki::validity_of(file).value().begin, corrected);
+}
+
 TEST(KubeadmControlPlane, IsRestartedOnceAndOnlyWhenTheMemberOfANewEpochServes) {
     ClusterRecord record;
     record.epoch = Epoch{2};
