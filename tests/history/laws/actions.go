@@ -212,6 +212,9 @@ func (r *Round) forget(m *Machine) {
 
 func terminate(r *Round, m *Machine) error {
 	cutPower(m)
+	address := m.address()
+	m.deleteNetwork()
+	m.addNetwork(address)
 	m.isGone = true
 	r.forget(m)
 	return nil

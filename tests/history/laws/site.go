@@ -49,19 +49,26 @@ func newSite(options Options, place Place, name string) *Site {
 		m := &Machine{name: string(letter), dir: filepath.Join(s.dir, string(letter)), site: s,
 			disks: place.disks(), missing: map[string]bool{}}
 		s.machines = append(s.machines, m)
-		check(host(`ip netns add $1; ip link add to-$1 up master bridge0 type veth \
-				peer name eth0 address 02:00:00:00:00:0$1 netns $1
-			ip -n $1 link set eth0 up; ip -n $1 link set lo up`, m.name))
-		m.setAddress(fmt.Sprint("10.77.0.", i+1))
+		m.addNetwork(fmt.Sprint("10.77.0.", i+1))
 	}
 	return s
 }
+
+// addNetwork makes the machine's network namespace, whose rules and links outlast its container.
+func (m *Machine) addNetwork(address string) {
+	check(host(`ip netns add $1; ip link add to-$1 up master bridge0 type veth \
+			peer name eth0 address 02:00:00:00:00:0$1 netns $1
+		ip -n $1 link set eth0 up; ip -n $1 link set lo up`, m.name))
+	m.setAddress(address)
+}
+
+func (m *Machine) deleteNetwork() { check(host(`ip link delete to-$1; ip netns delete $1`, m.name)) }
 
 // close leaves only the files.
 func (s *Site) close() {
 	cutPower(s.machines...)
 	for _, m := range s.machines {
-		check(host(`ip link delete to-$1; ip netns delete $1`, m.name))
+		m.deleteNetwork()
 	}
 }
 
