@@ -110,8 +110,8 @@ TEST_F(CertificatesTest, FilesThatWereReplacedAreLookedAtAtOnce) {
 
 TEST_F(CertificatesTest, OneThatIsDueWithinTheHourIsRenewedThen) {
     make(1);
-    // Two thirds of its 365 days and an hour are over in three seconds.
-    const Span lived{(hours(24) * 365 + hours(1)).us / 3 * 2 - hours(1).us};
+    // Two thirds of its 366 days, of which one is dated back, are over in three seconds.
+    const Span lived{(hours(24) * 366).us / 3 * 2 - hours(24).us};
     ASSERT_TRUE(pki::renew(dir, {"peer"}, days_ago(0) + seconds(3) - lived));
     const Instant before = end_of("peer");
     after_first_look = [&] {
