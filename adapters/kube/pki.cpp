@@ -48,16 +48,22 @@ Result<std::optional<Ca>> ca_from(const Result<Answer>& answer, const Resource& 
 
 // A volume with an earlier step of the same CA takes this one. A volume with a later step
 // keeps it, because the Secret is an old copy.
-Result<void> take(const fs::path& dir, const std::optional<Ca>& own, const Ca& in_secret,
-                  const Resource& resource) {
-    if (own == in_secret) return {};
-    if (!own || pki::follows(in_secret, *own)) return pki::write_ca(dir, in_secret);
-    if (pki::follows(*own, in_secret)) return {};
+Result<bool> is_to_be_taken(const fs::path& dir, const std::optional<Ca>& own, const Ca& in_secret,
+                            const Resource& resource) {
+    if (own == in_secret) return false;
+    if (!own || pki::follows(in_secret, *own)) return true;
+    if (pki::follows(*own, in_secret)) return false;
     return refused("belongs to a different certificate authority than " + to_text(resource) +
                        "; restore the Secret that this volume was created with, or move this "
                        "directory elsewhere to use the new CA. If the volume is left from a "
                        "cluster whose data you have deleted, delete its claim and the pod too",
                    dir);
+}
+
+Result<void> take(const fs::path& dir, const std::optional<Ca>& own, const Ca& in_secret,
+                  const Resource& resource) {
+    if (!QUORATE_TRY(is_to_be_taken(dir, own, in_secret, resource))) return {};
+    return pki::write_ca(dir, in_secret);
 }
 
 }  // namespace
@@ -132,6 +138,14 @@ Result<CaPlace> ensure_ca(const Client& client, const Names& names, const fs::pa
     if (!in_secret) return unavailable("was deleted a moment ago", to_text(resource));
     QUORATE_TRY(take(dir, own, *in_secret, resource));
     return CaPlace::in_secret;
+}
+
+Result<void> check_ca_secret(const Answer& found, const Names& names, const fs::path& dir) {
+    const Resource resource = ca_secret_of(names);
+    const auto own = QUORATE_TRY(pki::read_ca(dir));
+    if (const auto ca = QUORATE_TRY(ca_from(found, resource)))
+        QUORATE_TRY(is_to_be_taken(dir, own, *ca, resource));
+    return {};
 }
 
 Result<bool> restore_ca(const Client& client, const Names& names, const Ca& ca, Span deadline) {

@@ -38,6 +38,11 @@ Result<CaPlace> ensure_ca(const Client& client, const Names& names,
                           const std::filesystem::path& dir, Span deadline = seconds(5),
                           ObjectCache* cache = nullptr);
 
+// Fails as ensure_ca() would with the content of this Secret, and changes nothing. An empty one
+// passes, because it would be filled.
+Result<void> check_ca_secret(const Answer& found, const Names& names,
+                             const std::filesystem::path& dir);
+
 // Gives the Secret the CA of a backup, unless it has one. False: it has another.
 Result<bool> restore_ca(const Client& client, const Names& names, const pki::Ca& ca, Span deadline);
 

@@ -2,6 +2,8 @@
 
 #include "adapters/config/vcluster/config.hpp"
 #include "adapters/json/field.hpp"
+#include "adapters/kube/pki.hpp"
+#include "adapters/kube/pod_paths.hpp"
 #include "adapters/status/claims.hpp"
 #include "adapters/status/prompt.hpp"
 
@@ -36,10 +38,27 @@ CheckOutcome PodChecks::settings(const std::filesystem::path& config_file) {
                            {"correct that value, and run helm upgrade"});
     const auto placed = placement();
     if (!placed) return check_is_unknown(placed.error());
-    if (!placed->is_ephemeral) return check_passes();
+    if (!placed->is_ephemeral) return ca_secret();
     return check_fails("its data is deleted with its pod, because it has no PersistentVolumeClaim",
                        {"save a snapshot, then reinstall with "
                         "controlPlane.statefulSet.persistence.volumeClaim.enabled: true"});
+}
+
+CheckOutcome PodChecks::ca_secret() {
+    const kube::Resource secret = kube::ca_secret_of(pod_.names);
+    const auto answer = client_->get(secret, kube::Read::quorum, check_call_deadline);
+    if (!answer) return check_is_unknown(answer.error());
+    if (answer->ok()) {
+        const auto fits = kube::check_ca_secret(*answer, pod_.names, kube::pod_pki_dir);
+        if (fits) return check_passes();
+        return check_fails("a start would fail: " + text_of(fits.error()),
+                           {"do that before a pod restarts"});
+    }
+    if (answer->status != 404) return check_is_unknown(kube::failure_of(*answer, secret));
+    return check_fails("a start needs the Secret " + secret.name + " for the CA, and it is missing",
+                       {"create an empty one, which the agents fill again",
+                        agent::program_action({"kubectl", "create", "secret", "generic",
+                                               secret.name, "--namespace", secret.space})});
 }
 
 CheckOutcome PodChecks::volume_claim() {

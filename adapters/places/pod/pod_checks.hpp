@@ -18,7 +18,8 @@ class PodChecks {
     PodChecks(std::shared_ptr<const kube::Client> client, Pod pod)
         : client_(std::move(client)), pod_(std::move(pod)) {}
 
-    // Whether the data outlasts the pod, and `config_file`, a vcluster.yaml, can be read.
+    // Whether the data outlasts the pod, `config_file`, a vcluster.yaml, can be read, and the
+    // Secret of the CA fits the volume.
     CheckOutcome settings(const std::filesystem::path& config_file);
     // Kubernetes keeps a claim that is being deleted only for as long as its pod exists.
     CheckOutcome volume_claim();
@@ -35,6 +36,7 @@ class PodChecks {
         bool is_ephemeral = false;
     };
     Result<Placement> placement();
+    CheckOutcome ca_secret();
 
     const std::shared_ptr<const kube::Client> client_;
     const Pod pod_;

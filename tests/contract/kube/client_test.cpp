@@ -306,6 +306,20 @@ TEST_F(AuthoritySecret, ThatIsGoneIsWrittenAgainByAVolumeThatHoldsIt) {
     EXPECT_EQ(*read_file(first / "ca.crt"), *read_file(empty / "ca.crt"));
 }
 
+TEST_F(AuthoritySecret, FailsItsCheckIfAStartWouldRefuseIt) {
+    const auto client = shared_server().client();
+    const Names names{fresh_name(), "default"};
+    ASSERT_TRUE(ensure_ca(*client, names, home / "own"));
+    ASSERT_TRUE(ensure_ca(*client, {fresh_name(), "default"}, home / "other"));
+    Answer secret = client->get(ca_secret_of(names), Read::quorum, patience).value();
+    EXPECT_TRUE(check_ca_secret(secret, names, home / "own"));
+    EXPECT_FALSE(check_ca_secret(secret, names, home / "other"));
+    secret.body["data"].erase("ca.key");
+    EXPECT_FALSE(check_ca_secret(secret, names, home / "own"));
+    secret.body.erase("data");
+    EXPECT_TRUE(check_ca_secret(secret, names, home / "own")) << "a start fills an empty one";
+}
+
 TEST_F(AuthoritySecret, OfAnotherClusterIsRefusedAndNothingIsReplaced) {
     const auto client = shared_server().client();
     const auto dir = home / "pki";
