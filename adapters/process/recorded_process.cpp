@@ -84,5 +84,4 @@ Result<bool> stop_leftover(const std::filesystem::path& pid_file, Span grace) {
     return process.has_value();
 }
 
-// A line is "N: ADDRESS:PORT ADDRESS:PORT STATE ..." in hexadecimal (proc_net(5)).
 }  // namespace quorate::process
