@@ -62,7 +62,7 @@ TEST_F(Api, AQuietClusterOnlyWatchesAndChecks) {
     const Asked after = asked();
     EXPECT_LE(after.writes - before.writes, 1);
     EXPECT_GT(before.reads, 0) << "it was counted";
-    EXPECT_LE(after.reads - before.reads, 6) << "two checks of each agent, every two minutes";
+    EXPECT_LE(after.reads - before.reads, 9) << "three checks of each agent, every two minutes";
     EXPECT_LE(after.open_watches, 9U) << "the record, the StatefulSet and the CA's Secret";
 }
 

@@ -332,6 +332,33 @@ TEST_F(Kubectl, VolumesAndTheQuotaGrowWhileAClientWrites) {
     expect_writes_go_on();
 }
 
+TEST_F(Kubectl, StatusNamesADeletedCaSecretAndItsStepLetsAPodStartAgain) {
+    form();
+    const Words read{"get", "secret", "q-etcd-certs", "--output", "jsonpath={.data}"};
+    const std::string ca = cluster().must_kubectl(read);
+    std::string said;
+    await_output({"status"}, "healthy: 3 of 3 serve", said);
+
+    cluster().must_kubectl({"delete", "secret", "q-etcd-certs"});
+    await_output({"status"}, "a start needs the Secret q-etcd-certs", said);
+    EXPECT_FALSE(has(said, "healthy")) << said;
+    const Words step{"kubectl",      "create",      "secret",         "generic",
+                     "q-etcd-certs", "--namespace", cluster().space()};
+    ASSERT_TRUE(has(said, "kubectl create secret generic q-etcd-certs --namespace " + step.back()))
+        << said;
+    ASSERT_EQ(run(step).status, 0);
+
+    cluster().await("the former CA in the Secret",
+                    [&] { return cluster().kubectl(read).out == ca; });
+    const std::string former_pod = cluster().pod_uid(1);
+    cluster().delete_pod(1);
+    cluster().await("another pod", [&] {
+        const std::string now = cluster().pod_uid(1);
+        return !now.empty() && now != former_pod;
+    });
+    await_output({"status"}, "healthy: 3 of 3 serve", said);
+}
+
 TEST_F(Kubectl, AClientPodWritesWithTheSecretThatTheAgentsCreate) {
     form({.replicas = 1, .set = {"quorate.clients={vcluster}"}});
     // vCluster's own Service leads to its API server.

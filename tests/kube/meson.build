@@ -54,6 +54,7 @@ cases_in_vcluster = ':'.join([
   'Partitions.*', 'Restarts.*', 'Rollouts.*', 'Scaling.*', 'Security.*',
 ]) + '-' + ':'.join([
   '*Order*', '*Policy*', '*ReplicaCountIsSetBack', 'Forming.TheQuota*', 'Forming.ASecondRelease*', '*RestrictedProfile',
+  '*DeletedCaSecret*',
 ])
 kube_runs = {
   'kube': [kube_cases, '--jobs', '2'],
