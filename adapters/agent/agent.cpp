@@ -282,6 +282,8 @@ class Agent {
     }
 
     StatusExtras status_extras() const {
+        std::vector<Finding> problems = health_.problems(inbox_.state());
+        if (auto unread = feed_.problem()) problems.push_back(std::move(*unread));
         return {.etcd_pid = outbox_.etcd_pid(),
                 .latest = health_.latest(),
                 .control_plane = control_plane_.report(),
@@ -289,7 +291,7 @@ class Agent {
                 .certificate = health_.certificate_warning(inbox_.state(), outbox_.etcd_trusts()),
                 .former_data = outbox_.former_data().found(),
                 .backup = backup_ ? backup_->report() : BackupReport(),
-                .problems = health_.problems(inbox_.state()),
+                .problems = std::move(problems),
                 .sync_time = health_.sync_time()};
     }
 

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "adapters/clock/clock.hpp"
+
 namespace quorate::agent {
 
 StoreFeed::StoreFeed(std::unique_ptr<StoreWatch> watch, log::Log& log, Hooks hooks)
@@ -15,9 +17,9 @@ Result<void> StoreFeed::start() {
 void StoreFeed::stop() { watch_.reset(); }
 
 void StoreFeed::desired_is(const Result<std::optional<Desired>>& incoming) {
-    if (!incoming) {
-        complain(incoming.error());
-    } else if (*incoming && *incoming != desired_) {
+    if (!incoming) return note(failed_desired_, incoming.error());
+    failed_desired_.reset();
+    if (*incoming && *incoming != desired_) {
         desired_ = *incoming;
         hooks_.post(DesiredSeen{**incoming});
     }
@@ -26,7 +28,8 @@ void StoreFeed::desired_is(const Result<std::optional<Desired>>& incoming) {
 void StoreFeed::record_is(const Result<std::optional<ClusterRecord>>& incoming) {
     // A store that does not answer gives no information about the record (L8).
     if (!incoming && incoming.error().kind != FailureKind::refused)
-        return complain(incoming.error());
+        return note(failed_record_, incoming.error());
+    failed_record_.reset();
     RecordSeen seen =
         incoming ? RecordSeen{*incoming, {}}
                  : RecordSeen{std::nullopt, incoming.error().where + ": " + incoming.error().what};
@@ -42,11 +45,21 @@ void StoreFeed::record_is(const Result<std::optional<ClusterRecord>>& incoming) 
 }
 
 // Logs each reason once: a store that is down is asked again and again.
-void StoreFeed::complain(const Failure& failure) {
-    const std::string line = failure.where + ": " + failure.what;
-    if (line == complained_) return;
-    complained_ = line;
-    log_.line(log::Level::error, line);
+void StoreFeed::note(std::optional<FailedRead>& last, const Failure& failure) {
+    const std::string cause = failure.where + ": " + failure.what;
+    if (last && last->cause == cause) return;
+    last = FailedRead{last ? last->since : clock::wall(), cause};
+    log_.line(log::Level::error, cause);
+}
+
+std::optional<Finding> StoreFeed::problem() const {
+    const Facts& facts = hooks_.facts();
+    const auto& failed = facts.record_known ? failed_desired_ : failed_record_;
+    if (!failed || facts.etcd_running || (facts.record_known && facts.desired)) return std::nullopt;
+    return Finding{
+        Topic::replica, facts.settings.self,
+        failed->since,  "its agent cannot read what it needs to start etcd: " + failed->cause,
+        "tries again",  {"restore the agent's access to that"}};
 }
 
 }  // namespace quorate::agent

@@ -9,6 +9,7 @@
 
 #include "adapters/log/log.hpp"
 #include "adapters/ports/record_store.hpp"
+#include "core/findings.hpp"
 #include "core/model/observation.hpp"
 #include "core/model/state.hpp"
 
@@ -29,16 +30,26 @@ class StoreFeed {
     // Also takes what another part of the agent has read.
     void desired_is(const Result<std::optional<Desired>>& incoming);
 
+    // Why etcd is not started, if the store has refused or missed every read so far. The core knows
+    // only that it has no answer.
+    std::optional<Finding> problem() const;
+
   private:
     void record_is(const Result<std::optional<ClusterRecord>>& incoming);
-    void complain(const Failure& failure);
+    struct FailedRead {
+        Instant since;  // wall time
+        std::string cause;
+    };
+    void note(std::optional<FailedRead>& last, const Failure& failure);
 
     log::Log& log_;
     Hooks hooks_;
     std::unique_ptr<StoreWatch> watch_;
     std::optional<Desired> desired_;
     std::optional<RecordSeen> posted_record_;
-    std::string complained_;
+    // nullopt: the last read has succeeded.
+    std::optional<FailedRead> failed_desired_;
+    std::optional<FailedRead> failed_record_;
 };
 
 }  // namespace quorate::agent
