@@ -60,6 +60,7 @@ class Backup {
     struct Access {
         std::string store;
         bool continuous = true;
+        bool is_encrypted = false;
         bool is_of_another_pod = false;  // then no replica reaches it
         std::string signing_key;         // the public one
         std::vector<std::string> environment;

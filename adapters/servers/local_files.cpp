@@ -128,10 +128,6 @@ std::string checksum_of(std::string_view bytes) {
     return digest.finish();
 }
 
-std::filesystem::path membership_file(const std::filesystem::path& config_dir) {
-    return config_dir / "server.json";
-}
-
 // Empty, so that no key is trusted, if the file is missing or damaged.
 consensus::KeyList read_key_list(const std::filesystem::path& file) {
     const std::string text = read_file(file).value_or(std::nullopt).value_or("");
@@ -237,6 +233,10 @@ Result<pki::ServerIdentity> read_identity(const machine::Layout& layout) {
 Result<void> write_identity(const machine::Layout& layout, const pki::ServerIdentity& identity) {
     QUORATE_TRY(replace_file(layout.server_key(), identity.key));
     return replace_file(layout.admissions(), identity.certificates);
+}
+
+std::filesystem::path membership_file(const std::filesystem::path& config_dir) {
+    return config_dir / "server.json";
 }
 
 Result<std::optional<Membership>> read_membership(const std::filesystem::path& config_dir) {

@@ -89,6 +89,7 @@ struct Membership {
     bool operator==(const Membership&) const = default;
 };
 
+std::filesystem::path membership_file(const std::filesystem::path& config_dir);
 // nullopt: there is none, or `config_dir` is empty.
 Result<std::optional<Membership>> read_membership(const std::filesystem::path& config_dir);
 Result<void> write_membership(const Membership& membership);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "adapters/agent/peers.hpp"
+#include "adapters/seed/private_etcd.hpp"
 #include "adapters/status/causes.hpp"
 #include "adapters/status/prompt.hpp"
 #include "core/facts/evidence.hpp"
@@ -47,6 +48,17 @@ CheckOutcome check_own_certificates(const AgentConfig& config, etcd::Client& own
     std::string error = error_in(own.reach_peer_port(cluster, link_deadline));
     if (error.empty()) error = error_in(own.reach_client_port(link_deadline));
     return error.empty() ? check_passes() : causes::own_certificates_fail(error);
+}
+
+// Reading the backup back needs neither program. A restore does, and so does the next writer.
+CheckOutcome check_backup_programs(const AgentConfig& config, const Backup::Access& access) {
+    if (const auto tool = restore_tool(config.etcd, config.etcd_version); !tool)
+        return check_fails("a restore would fail: " + text_of(tool.error()),
+                           {"do that on its machine"});
+    if (access.is_encrypted && !process::in_path("age"))
+        return check_fails("it could not encrypt or decrypt the backup: age is not in its PATH",
+                           {"install age on its machine"});
+    return check_passes();
 }
 
 NextStep reset_of_peer_url(MemberId member, const std::string& url) {
@@ -140,9 +152,11 @@ void ClaimChecks::follow(const Situation& now) {
         of_state_.clear();
         if (serves) of_state_.push_back(check_members(config_, facts));
     }
-    if (Inputs inputs = inputs_of(now); inputs != inputs_ || facts.record != record_) {
+    if (Inputs inputs = inputs_of(now);
+        inputs != inputs_ || facts.record != record_ || facts.own_list != member_list_) {
         inputs_ = std::move(inputs);
         record_ = facts.record;
+        member_list_ = facts.own_list;
         runner_.follow(checks_for(now), serves);
     } else {
         runner_.start_due_checks();
@@ -245,7 +259,9 @@ void ClaimChecks::add_backup_check(std::vector<RunnableCheck>& checks, const Sit
     const BackupReader::Subject subject{*access, record.lineage, record.epoch};
     checks.push_back({Check::backup_read, std::nullopt, backup_reader_.follow(subject),
                       [this, subject](const std::stop_token& stop) {
-                          return backup_reader_.read(subject, stop);
+                          const CheckOutcome read = backup_reader_.read(subject, stop);
+                          return has_passed(read) ? check_backup_programs(config_, subject.access)
+                                                  : read;
                       }});
 }
 

@@ -37,8 +37,8 @@ class ClaimChecks {
     ReplicaEvidence evidence() const;
 
   private:
-    // With the record, all that checks_for() reads of a Situation. An idle agent does not make its
-    // list of checks anew every second.
+    // With the record and the member list, all that checks_for() reads of a Situation. An idle
+    // agent does not make its list of checks anew every second.
     struct Inputs {
         pid_t etcd = 0;
         std::shared_ptr<const Backup::Access> backup;
@@ -57,6 +57,7 @@ class ClaimChecks {
     Members& members_;
     Inputs inputs_;
     std::optional<ClusterRecord> record_;
+    std::optional<MemberList> member_list_;
     const std::vector<PlaceCheck> of_place_;
     ProgramsCheck programs_;
     BackupReader backup_reader_;

@@ -180,7 +180,7 @@ class Server {
             etcd_ = std::move(running);
         move_etcd_output();
         if (layout_.is_of_up()) endpoints_.clear();  // another server may have written the file
-        for (const Result<void>& followed : {follow_network(), follow_clients()})
+        for (const Result<void>& followed : {follow_network(), follow_membership()})
             if (!followed) print(text_of(followed.error()));
         follow();
         tend_children();
@@ -225,10 +225,12 @@ class Server {
         return follow_addresses();
     }
 
-    // Commands add and remove them.
-    Result<void> follow_clients() {
+    // Commands add and remove clients, and a tool that manages /etc may delete the file.
+    Result<void> follow_membership() {
         auto clients = QUORATE_TRY(pki::named_clients(layout_.pki()));
-        if (clients == clients_) return {};
+        const std::string& config_dir = local_.options.config_dir;
+        const bool is_kept = config_dir.empty() || present(membership_file(config_dir));
+        if (clients == clients_ && is_kept) return {};
         QUORATE_TRY(remember_membership(layout_, local_));
         clients_ = std::move(clients);
         return {};

@@ -142,6 +142,17 @@ OwnersOptionsCheck options_check_for(const machine::Layout& layout) {
             layout.cluster()};
 }
 
+// Without a `config_dir` the owner has chosen to give the token again after a loss.
+CheckOutcome check_membership(const std::filesystem::path& config_dir) {
+    const auto kept = read_membership(config_dir);
+    if (config_dir.empty() || (kept && *kept)) return check_passes();
+    const std::string what =
+        "it could not join again with an empty disk: " + membership_file(config_dir).string();
+    if (kept) return check_fails(what + " is missing", {"let the server write to that directory"});
+    return check_fails(what + " is damaged or cannot be read",
+                       {"move that file away; the server writes it again"});
+}
+
 }  // namespace
 
 Result<void> note_start_of_unit(const machine::Layout& layout, const agent::OwnersEtcd& etcd) {
@@ -157,6 +168,7 @@ CheckOutcome check_doors(const machine::Layout& layout) {
     const auto view = ask_view(layout);
     const auto local = read_local_server(layout);
     if (!view || !view->state || !local) return check_is_unknown("its server does not answer");
+    if (auto file = check_membership(local->options.config_dir); !has_passed(file)) return file;
     const std::uint16_t port = Ports(local->options.port_base).door;
     for (const Ordinal other : view->acceptors) {
         if (other == local->self.replica) continue;

@@ -1,5 +1,6 @@
 // Faults between machines that no client notices until the next failure.
 #include <gmock/gmock.h>
+#include <signal.h>
 
 #include "tests/e2e/servers/machines.hpp"
 
@@ -106,6 +107,74 @@ TEST_F(ClaimsOfServers, FailWhileOneServerCouldNotWriteTheBackup) {
                      "mount --bind --read-only " + store + " " + store + "; exec \"$@\"", "-"});
     EXPECT_THAT(await_status_with("it could not write the backup"),
                 testing::Not(testing::StartsWith("healthy")));
+}
+
+TEST_F(ClaimsOfServers, FailWhileOneServerCouldNotEncryptTheBackup) {
+    form_empty(3);
+    const std::string store = dir() / "store";
+    std::filesystem::create_directory(store);
+    run({"age-keygen", "-o", dir() / "key.txt"});
+    const std::string key = run({"age-keygen", "-y", dir() / "key.txt"}).out;
+    at('a').must({"backup", "enable", store, "--encrypt-to", key.substr(0, key.find('\n'))});
+    await_status_with("healthy: 3 of 3 serve, one may fail; backed up ");
+
+    const std::size_t writer = status(at('a'))["backup"]["replica"];
+    Machine& other = at(writer == 2 ? 'b' : 'c');
+    other.power_off();
+    other.start({}, {"env", "PATH=" + dir().string()});
+    EXPECT_THAT(await_status_with("age is not in its PATH"),
+                testing::Not(testing::StartsWith("healthy")));
+}
+
+TEST_F(ClaimsOfServers, FailWhileARestoreWouldLackEtcdutl) {
+    const std::filesystem::path release = etcd_release()->etcd;
+    if (std::filesystem::exists("/usr/bin/etcdctl") && etcd_release()->version < Version{3, 6, 0})
+        GTEST_SKIP() << "the system's etcdctl restores for this release";
+    std::filesystem::copy_file(release, dir() / "etcd");
+    form_empty(1, {"--etcd", dir() / "etcd"});
+    std::filesystem::create_directory(dir() / "store");
+    at('a').must({"backup", "enable", dir() / "store"});
+    EXPECT_THAT(await_status_with("a restore would fail"),
+                testing::Not(testing::StartsWith("healthy")));
+
+    std::filesystem::create_symlink(release.parent_path() / "etcdutl", dir() / "etcdutl");
+    await_status_with("healthy: ");
+}
+
+// Nothing else changes meanwhile, and the members go on over the connections that they have.
+TEST_F(ClaimsOfServers, FailWhileAMemberHasAPeerUrlThatLeadsNowhere) {
+    form_empty(3);
+    await_status_with("healthy: ");
+    const auto give_b = [&, id = member_id(at('a'), "b")](const std::string& url) {
+        return run({"sh", "-ec",
+                    text_of(at('a').layout().client_env()) + "etcdctl member update " + id +
+                        " --peer-urls " + url});
+    };
+    ASSERT_EQ(give_b("https://" + at('b').address() + ":2").status, 0);
+    await_status_with("which does not lead to it");
+    ASSERT_EQ(give_b("https://server-1.quorate:2380").status, 0);
+    await_status_with("healthy: ");
+}
+
+TEST_F(ClaimsOfServers, FailWhileTheFileForJoiningAgainIsDamagedAndHoldOnceItIsGone) {
+    form_empty(3);
+    const std::filesystem::path file = at('c').config_dir() / "server.json";
+    await_status_with("healthy: ");
+    std::filesystem::resize_file(file, 5);
+    await_status_with("it could not join again with an empty disk");
+    std::filesystem::remove(file);
+    await_status_with("healthy: ");
+    EXPECT_TRUE(std::filesystem::exists(file));
+}
+
+TEST_F(ClaimsOfServers, NameTheStuckServerOnItsOwnMachineAndBlameNoOther) {
+    form_empty(3);
+    await_status_with("healthy: ");
+    at('a').server().signal(SIGSTOP);
+    const std::string said = await_status_with("on this machine gives no answer");
+    at('a').server().signal(SIGCONT);
+    EXPECT_THAT(said, testing::Not(testing::HasSubstr("its agent does not answer")));
+    EXPECT_THAT(said, testing::Not(testing::StartsWith("healthy")));
 }
 
 }  // namespace

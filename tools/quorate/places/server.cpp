@@ -186,6 +186,11 @@ std::optional<Finding> problem_of_servers(const consensus::ServerView& view,
              {"server", "give-up", servers::names_of_servers(*view.state, view.missing, " ")})}};
 }
 
+// It has taken the connection, unlike a server that is stopped or starts.
+bool is_stuck(const Result<consensus::ServerView>& view) {
+    return !view && view.error().kind == FailureKind::unknown;
+}
+
 // A lock-out that is under way ends both problems.
 void add_problems_of_trust(const machine::Layout& layout, const consensus::ServerView& view,
                            ClusterStatus& status) {
@@ -195,15 +200,18 @@ void add_problems_of_trust(const machine::Layout& layout, const consensus::Serve
         return;
     const StepAction lock_out = agent::verb_action({"lock-out", "--secrets"});
     const auto ca = pki::read_ca(layout.pki()).value_or(std::nullopt);
-    if ((ca && ca->lock_out != 0) || read_file(layout.token()).value_or(std::nullopt) == "")
-        status.problems.insert(status.problems.begin(),
-                               {Topic::replica,
-                                view.self.replica,
-                                {},
-                                "a lock-out was cancelled or has failed, so the untrusted machine "
-                                "can still reach etcd",
-                                "keeps refusing that machine as a server",
-                                {"run it again", lock_out}});
+    const bool is_unfinished = ca && ca->lock_out != 0;
+    if (is_unfinished || read_file(layout.token()).value_or(std::nullopt) == "")
+        status.problems.insert(
+            status.problems.begin(),
+            {Topic::replica,
+             view.self.replica,
+             {},
+             (is_unfinished ? "" : layout.token().string() + " is empty, as when ") +
+                 "a lock-out was cancelled or has failed, so the untrusted machine "
+                 "can still reach etcd",
+             "keeps refusing that machine as a server",
+             {is_unfinished ? "run it again" : "for a new token and a new CA, run", lock_out}});
     else if (!view.unlisted_caller.empty())
         status.problems.insert(
             status.problems.begin(),
@@ -405,6 +413,11 @@ Result<std::string> ServerRemote::post(Ordinal replica, std::string_view path, s
 std::vector<AgentStatus> ServerRemote::ask_agents() {
     const auto view = servers::ask_view(layout());
     std::vector<Replica> asked = replicas();
+    // The server's files say where the others are. Otherwise they would pass for the silent ones.
+    if (is_stuck(view) && !layout().is_of_up() && !local_.stands_alone &&
+        local_.given_up_by.id.value == 0)
+        for (const auto& [replica, address] : local_.addresses)
+            if (!is_here(replica)) asked.push_back({replica, named({replica})});
     // The other side of a split has another cluster by now.
     if (view && (!view->split_from.empty() || view->given_up_by))
         std::erase_if(asked, [&](const Replica& one) { return !is_here(one.ordinal); });
@@ -425,6 +438,16 @@ Result<ClusterStatus> ServerRemote::status() {
         if (answers.empty())
             known.record = machine::read_record(layout().record()).value_or(std::nullopt);
         ClusterStatus status = cluster_status(layout(), prompt(), known, answers);
+        if (const auto server = running_server(layout()); server && is_stuck(view))
+            status.problems.push_back(
+                {Topic::replica,
+                 local_.self.replica,
+                 {},
+                 "Quorate's server process " + std::to_string(*server) +
+                     " on this machine gives no answer: " + text_of(view.error()),
+                 "leaves etcd running",
+                 {"if that lasts, run kill -KILL " + std::to_string(*server) + ", then " +
+                  start_command(layout())}});
         add_claims(status);
         return status;
     }
