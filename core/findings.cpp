@@ -367,6 +367,16 @@ std::optional<Finding> of_space(const State& state) {
     return std::nullopt;
 }
 
+// Once the agents have parked, the cause of that is the finding.
+std::optional<Finding> of_alarm(const State& state) {
+    const Facts& facts = state.facts;
+    if (state.alarm.phase == AlarmPhase::parked || !serves(facts, facts.settings.self) ||
+        !last_answer(facts, facts.settings.self).alarm_corrupt)
+        return std::nullopt;
+    return work({}, {}, "etcd has the alarm CORRUPT, and refuses writes",
+                "compares the members, replaces one that differs, and disarms the alarm");
+}
+
 std::optional<Finding> of_adoption(const Facts& facts) {
     if (!is_adopting(facts.record)) return std::nullopt;
     std::string names;
@@ -515,6 +525,7 @@ Diagnosis diagnose(const State& state) {
     if (!is_parked) add(of_own_replica(state));
     add(of_cluster(state));
     add(of_adoption(facts));
+    add(of_alarm(state));
     // Every agent sees the alarm, but only the one that makes room knows how far that is.
     if (state.space.phase != SpacePhase::wanting || leader_of(facts) == facts.settings.self)
         add(of_space(state));

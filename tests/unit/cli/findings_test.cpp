@@ -67,6 +67,16 @@ struct Problems : testing::Test {
     }
 };
 
+TEST_F(Problems, IncludeTheAlarmCorruptOnceAlsoBeforeAnyAgentActs) {
+    ASSERT_THAT(merged().problems, testing::IsEmpty());
+    for (State& state : agents)
+        for (auto& [replica, probe] : state.facts.probes)
+            probe.status.alarm_corrupt = true;
+    const std::vector<Finding> problems = merged().problems;
+    ASSERT_EQ(problems.size(), 1U);
+    EXPECT_THAT(problems.front().what, HasSubstr("CORRUPT, and refuses writes"));
+}
+
 struct EarlyLoss : Problems {
     EarlyLoss() {
         for (State& state : agents)
