@@ -388,9 +388,9 @@ void Backup::update_access() {
         !store_variables_)
         access_.reset();
     else if (!access_ || access_->signing_key != signing_key_)
-        access_ = std::make_shared<Access>(
-            Access{settings_->store, settings_->continuous, is_encrypted(*settings_),
-                   runs_elsewhere(), signing_key_, follow_environment(spec_, *store_variables_)});
+        access_ = std::make_shared<Access>(Access{
+            settings_->store, settings_->continuous, is_encrypted(*settings_), runs_elsewhere(),
+            signing_key_, spec_.signing_key, follow_environment(spec_, *store_variables_)});
 }
 
 BackupReport Backup::report() const {

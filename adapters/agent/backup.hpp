@@ -63,6 +63,7 @@ class Backup {
         bool is_encrypted = false;
         bool is_of_another_pod = false;  // then no replica reaches it
         std::string signing_key;         // the public one
+        std::filesystem::path signing_key_file;
         std::vector<std::string> environment;
     };
     // The same object until something in it changes. Null: the backup is off, or not known yet.

@@ -277,10 +277,11 @@ Answer<Done> Client::reach_client_port(Span deadline) {
 }
 
 Answer<Done> Client::reach_peer_port(ClusterId cluster_id, Span deadline,
-                                     const std::vector<std::string>& environment) {
+                                     const std::vector<std::string>& environment,
+                                     std::size_t padding) {
     if (!wire_->peer_url) return Refused{Refusal::not_possible, "this client has no peer URL"};
-    auto answer =
-        peer_get(*wire_->peer_url, wire_->peer_tls, {"/members", "", {}, environment}, deadline);
+    auto answer = peer_get(*wire_->peer_url, wire_->peer_tls,
+                           {"/members", "", {}, environment, padding}, deadline);
     const auto* reply = std::get_if<PeerReply>(&answer);
     if (reply != nullptr && reply->cluster_id != cluster_id)
         return Refused{Refusal::wrong_cluster, "the peer port belongs to a different cluster"};

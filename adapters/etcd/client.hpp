@@ -101,10 +101,11 @@ class Client {
     // By a linearizable read: no write that was acknowledged before the call has a later revision.
     Answer<Revision> committed_revision(Span deadline);
     // Each opens a new connection to that port and asks something that needs no quorum. A member of
-    // another cluster gives wrong_cluster. `environment`: as in PeerRequest.
+    // another cluster gives wrong_cluster. `environment`, `padding`: as in PeerRequest.
     Answer<Done> reach_client_port(Span deadline);
     Answer<Done> reach_peer_port(ClusterId cluster_id, Span deadline,
-                                 const std::vector<std::string>& environment = {});
+                                 const std::vector<std::string>& environment = {},
+                                 std::size_t padding = 0);
 
     // The alarms as this member knows them (no quorum needed). `disarm` needs their member and
     // kind.

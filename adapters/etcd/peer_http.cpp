@@ -50,6 +50,8 @@ Answer<PeerReply> peer_get(const Url& url, const std::optional<Tls>& tls,
     if (named != url) sent.connect_to = authority(url);
     sent.headers = {"Content-Type: application/json"};
     if (request.cluster_id.value != 0) sent.headers.push_back(cluster_line(request.cluster_id));
+    if (request.padding > 0)
+        sent.headers.push_back("X-Padding: " + std::string(request.padding, 'x'));
     sent.body = request.body;
     sent.proxy = proxy_in(request.environment, url.tls);
     if (url.tls) sent.tls = http::ClientFiles{tls->ca, tls->cert, tls->key};

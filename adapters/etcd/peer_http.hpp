@@ -21,6 +21,7 @@ struct PeerRequest {
     ClusterId cluster_id;  // sent with the request; 0: not known, any cluster may answer
     // Of an etcd whose way to its peers is to be taken: Go's programs use the proxy named there.
     std::vector<std::string> environment = {};
+    std::size_t padding = 0;  // bytes of a header that etcd ignores
 };
 
 struct PeerReply {

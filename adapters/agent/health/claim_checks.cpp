@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "adapters/agent/peers.hpp"
+#include "adapters/pki/signing_key.hpp"
 #include "adapters/seed/private_etcd.hpp"
 #include "adapters/status/causes.hpp"
 #include "adapters/status/prompt.hpp"
@@ -13,6 +14,7 @@ namespace {
 
 // Time for a lost SYN to be sent again, which Linux does after a second.
 constexpr Span link_deadline = seconds(2);
+constexpr std::size_t more_than_a_jumbo_frame = 16 << 10;  // bytes
 
 MemberStatus answer_of(const ClaimChecks::Situation& now, Ordinal replica) {
     const auto found = now.latest.find(replica.value);
@@ -38,8 +40,31 @@ CheckOutcome link_outcome(const AgentConfig& config, const std::string& port, Or
     return check_fails(
         "it cannot open a new connection to the " + port + " of " + named({target}) + ": " + error,
         {std::string(config.home.empty() ? "let no firewall" : "let no NetworkPolicy") +
-         " block that port between the two; check also the route, the name, the certificates and "
+         " block that port between the two; check also the route, the MTU, the name, the "
+         "certificates and "
          "both clocks"});
+}
+
+// The members' heartbeats are small, and so is a handshake. A path that drops only the largest
+// packets would stop the first large write, and all after it.
+CheckOutcome check_peer_port(const AgentConfig& config, etcd::Client& member, Ordinal target,
+                             ClusterId cluster) {
+    const std::string port = "peer port " + config.network.members[target.value].peer_url;
+    const auto reach = [&](std::size_t padding) {
+        return member.reach_peer_port(cluster, link_deadline, environment_of_etcd(config), padding);
+    };
+    const auto large = reach(more_than_a_jumbo_frame);
+    const auto* refusal = std::get_if<Refused>(&large);
+    if (std::holds_alternative<Done>(large) ||
+        (refusal != nullptr && refusal->refusal == Refusal::not_reachable))
+        return link_outcome(config, port, target, error_in(large));
+    // A refusal of the large request alone comes from a proxy that limits headers.
+    if (const std::string error = error_in(reach(0)); refusal != nullptr || !error.empty())
+        return link_outcome(config, port, target, error);
+    return check_fails(
+        "small requests reach the " + port + " of " + named({target}) +
+            ", and one of 16 KiB does not",
+        {"lower the MTU of both to that of the network between them, or let ICMP pass"});
 }
 
 CheckOutcome check_own_certificates(const AgentConfig& config, etcd::Client& own,
@@ -50,14 +75,19 @@ CheckOutcome check_own_certificates(const AgentConfig& config, etcd::Client& own
     return error.empty() ? check_passes() : causes::own_certificates_fail(error);
 }
 
-// Reading the backup back needs neither program. A restore does, and so does the next writer.
-CheckOutcome check_backup_programs(const AgentConfig& config, const Backup::Access& access) {
+// Reading the backup back needs none of these. A restore does, and so does the next writer.
+CheckOutcome check_backup_needs(const AgentConfig& config, const Backup::Access& access) {
     if (const auto tool = restore_tool(config.etcd, config.etcd_version); !tool)
         return check_fails("a restore would fail: " + text_of(tool.error()),
                            {"do that on its machine"});
     if (access.is_encrypted && !process::in_path("age"))
         return check_fails("it could not encrypt or decrypt the backup: age is not in its PATH",
                            {"install age on its machine"});
+    if (!access.signing_key.empty() &&
+        pki::public_signing_key(access.signing_key_file).value_or("").empty())
+        return check_fails("it could not sign the backup: " + access.signing_key_file.string() +
+                               " is missing or damaged",
+                           {"restart this replica, which writes that file again"});
     return check_passes();
 }
 
@@ -221,16 +251,13 @@ void ClaimChecks::add_link_checks(std::vector<RunnableCheck>& checks, const Situ
         const ReplicaAddress& address = config_.network.members[target.value];
         const MemberId id = entry.member_id;
         const auto changed = changed_peer_url(config_, now.state.facts, target, id);
-        checks.push_back({Check::peer_port, target, subject + changed.value_or(""),
-                          [=, this](const std::stop_token&) {
-                              if (changed)
-                                  return check_changed_peer_url(members_, address, *changed, id,
-                                                                cluster);
-                              const auto answer = members_.client(target)->reach_peer_port(
-                                  cluster, link_deadline, environment_of_etcd(config_));
-                              return link_outcome(config_, "peer port " + address.peer_url, target,
-                                                  error_in(answer));
-                          }});
+        checks.push_back(
+            {Check::peer_port, target, subject + changed.value_or(""),
+             [=, this](const std::stop_token&) {
+                 if (changed)
+                     return check_changed_peer_url(members_, address, *changed, id, cluster);
+                 return check_peer_port(config_, *members_.client(target), target, cluster);
+             }});
         // A peer port that is closed may be the reason why the own member does not serve.
         checks.back().runs_always = theirs.answers;
         checks.push_back({Check::client_port, target, subject, [=, this](const std::stop_token&) {
@@ -260,7 +287,7 @@ void ClaimChecks::add_backup_check(std::vector<RunnableCheck>& checks, const Sit
     checks.push_back({Check::backup_read, std::nullopt, backup_reader_.follow(subject),
                       [this, subject](const std::stop_token& stop) {
                           const CheckOutcome read = backup_reader_.read(subject, stop);
-                          return has_passed(read) ? check_backup_programs(config_, subject.access)
+                          return has_passed(read) ? check_backup_needs(config_, subject.access)
                                                   : read;
                       }});
 }

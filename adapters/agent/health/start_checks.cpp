@@ -7,6 +7,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <sstream>
 
@@ -14,6 +15,7 @@
 #include "adapters/base/address.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/own_program.hpp"
+#include "adapters/base/spawn.hpp"
 #include "adapters/base/wording.hpp"
 #include "adapters/disk/examine.hpp"
 #include "adapters/disk/separate_wal.hpp"
@@ -24,6 +26,7 @@
 namespace quorate::agent {
 namespace {
 
+constexpr Span version_deadline = seconds(10);
 namespace fs = std::filesystem;
 
 // A start of the agent writes a new table and a new log of its journal.
@@ -130,13 +133,52 @@ bool is_missing_address(const std::string& host) {
     return is_missing;
 }
 
-// As in --auth-token=jwt,pub-key=FILE,priv-key=FILE.
-void add_token_keys(std::set<fs::path>& files, const EtcdOptions& options, const fs::path& base) {
-    const auto token = options.find("auth-token");
-    std::istringstream parts(token == options.end() ? "" : token->second);
-    for (std::string part; std::getline(parts, part, ',');)
-        if (part.starts_with("pub-key=") || part.starts_with("priv-key="))
-            files.insert(base / part.substr(part.find('=') + 1));
+// Those of the owner's unit, and those that the setting etcd_arguments adds.
+EtcdOptions options_of(const AgentConfig& config) {
+    EtcdOptions options = options_in(config.extra_arguments);
+    if (config.adopted)
+        options.insert(config.adopted->options().begin(), config.adopted->options().end());
+    return options;
+}
+
+std::vector<std::string> items_of(const EtcdOptions& options, const std::string& name) {
+    const auto found = options.find(name);
+    std::istringstream list(found == options.end() ? "" : found->second);
+    std::vector<std::string> items;
+    for (std::string item; std::getline(list, item, ',');)
+        items.push_back(item);
+    return items;
+}
+
+// As in --auth-token=jwt,pub-key=FILE,priv-key=FILE. The key of an HMAC is any bytes but none; the
+// others are PEM [etcd v3.6.16 server/auth/options.go].
+CheckOutcome check_token_keys(const AgentConfig& config) {
+    const auto parts = items_of(options_of(config), "auth-token");
+    const bool is_hmac = std::ranges::any_of(
+        parts, [](const std::string& part) { return part.starts_with("sign-method=HS"); });
+    const fs::path base = config.adopted ? config.adopted->start().directory : fs::path();
+    for (const std::string& part : parts) {
+        if (!part.starts_with("pub-key=") && !part.starts_with("priv-key=")) continue;
+        const fs::path file = base / part.substr(part.find('=') + 1);
+        if (auto access = check_access(file, R_OK); !has_passed(access)) return access;
+        const std::string key = read_file(file).value_or(std::nullopt).value_or("");
+        if (is_hmac ? key.empty() : key.find("-----END ") == std::string::npos)
+            return check_fails("a start could not use " + file.string() + ": it holds no whole key",
+                               {"put the key back"});
+    }
+    return check_passes();
+}
+
+// etcd creates such a file, but its directory only if it rotates the log.
+CheckOutcome check_log_outputs(const AgentConfig& config) {
+    const EtcdOptions options = options_of(config);
+    if (options.contains("enable-log-rotation")) return check_passes();
+    for (const std::string& output : items_of(options, "log-outputs")) {
+        if (!output.starts_with('/') || output.starts_with("/dev/")) continue;
+        const fs::path needed = present(output) ? fs::path(output) : fs::path(output).parent_path();
+        if (auto access = check_access(needed, W_OK); !has_passed(access)) return access;
+    }
+    return check_passes();
 }
 
 std::set<fs::path> certificate_files_of(const AgentConfig& config) {
@@ -146,7 +188,6 @@ std::set<fs::path> certificate_files_of(const AgentConfig& config) {
         for (const char* name : {"key-file", "peer-key-file"})
             if (const std::string key = config.adopted->option(name); !key.empty())
                 files.insert(config.adopted->start().directory / key);
-        add_token_keys(files, config.adopted->options(), config.adopted->start().directory);
     } else if (config.tls) {
         for (const char* name : {"ca.crt", "peer.crt", "peer.key"})
             files.insert(config.paths.pki / name);
@@ -155,7 +196,6 @@ std::set<fs::path> certificate_files_of(const AgentConfig& config) {
                 files.insert(config.paths.pki /
                              ("agent-" + std::to_string(config.self.value) + ending));
     }
-    add_token_keys(files, options_in(config.extra_arguments), "");
     return files;
 }
 
@@ -178,6 +218,17 @@ fs::path installed_program() {
     return path;
 }
 
+// In a release archive the installed program is only the launcher.
+std::vector<FileStamp> stamps_of_quorate() {
+    return stamps_of({installed_program(), own_directory() / "quorate"});
+}
+
+// The loader may print a warning first.
+bool prints_its_version(const fs::path& quorate) {
+    const auto output = output_of({.command = {quorate, "version"}}, version_deadline);
+    return output && ("\n" + *output).find("\nquorate ") != std::string::npos;
+}
+
 }  // namespace
 
 CheckOutcome check_own_disk(const AgentConfig& config) {
@@ -188,6 +239,7 @@ CheckOutcome check_own_disk(const AgentConfig& config) {
     for (const fs::path& log : {config.paths.agent_log, config.paths.etcd_log})
         if (auto access = check_access(log, W_OK); present(log) && !has_passed(access))
             return access;
+    if (auto outputs = check_log_outputs(config); !has_passed(outputs)) return outputs;
     if (const int error = try_to_write(volume); error != 0)
         return check_fails("the disk of " + volume.string() + " fails: " + reason_of(error),
                            {"repair it; the kernel's log has the cause"});
@@ -267,7 +319,7 @@ CheckOutcome check_listens_for_clients(const AgentConfig& config) {
 CheckOutcome check_certificate_files(const AgentConfig& config) {
     for (const fs::path& file : certificate_files_of(config))
         if (auto access = check_access(file, R_OK); !has_passed(access)) return access;
-    return check_passes();
+    return check_token_keys(config);
 }
 
 CheckOutcome check_failed_start(const AgentConfig& config) {
@@ -281,12 +333,20 @@ CheckOutcome check_failed_start(const AgentConfig& config) {
 
 ProgramsCheck::ProgramsCheck(const AgentConfig& config)
     : config_(config),
+      sound_quorate_(stamps_of_quorate()),
       stamps_(stamps_of({config.etcd})),
       found_(process::EtcdBinary{config.etcd, config.etcd_version}) {}
 
 CheckOutcome ProgramsCheck::run(Version running) {
     for (const fs::path& program : {installed_program(), config_.etcd})
         if (auto access = check_access(program, X_OK); !has_passed(access)) return access;
+    if (auto now = stamps_of_quorate(); now != sound_quorate_) {
+        if (!prints_its_version(installed_program()))
+            return check_fails(
+                installed_program().string() + " was replaced by a file that does not run",
+                {"install Quorate there again"});
+        sound_quorate_ = std::move(now);
+    }
     if (const auto now = stamps_of({config_.etcd}); now != stamps_ || !found_) {
         stamps_ = now;
         found_ = process::find_etcd(config_.etcd.string());

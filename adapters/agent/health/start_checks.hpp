@@ -22,12 +22,13 @@ CheckOutcome check_data_files(const AgentConfig& config, pid_t etcd,
 CheckOutcome check_addresses(const AgentConfig& config);
 // Fails if the options of an adopted etcd have it listen only where its own agent does not connect.
 CheckOutcome check_listens_for_clients(const AgentConfig& config);
-// Only that they can be read. A new connection shows whether they work.
+// Only that they can be read, and that the keys of --auth-token are whole. A new connection shows
+// whether they work.
 CheckOutcome check_certificate_files(const AgentConfig& config);
 // After etcd has failed to start: those of these checks that need neither etcd nor its data.
 CheckOutcome check_failed_start(const AgentConfig& config);
 
-// Asks etcd for its version again only when its file has changed. One thread at a time may use it.
+// Asks each program for its version only when its file has changed. For one thread at a time.
 class ProgramsCheck {
   public:
     explicit ProgramsCheck(const AgentConfig& config);
@@ -35,6 +36,7 @@ class ProgramsCheck {
 
   private:
     const AgentConfig& config_;
+    std::vector<FileStamp> sound_quorate_;  // of the last file that was seen to run
     std::vector<FileStamp> stamps_;
     Result<process::EtcdBinary> found_;
 };

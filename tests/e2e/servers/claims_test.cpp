@@ -167,6 +167,79 @@ TEST_F(ClaimsOfServers, FailWhileTheFileForJoiningAgainIsDamagedAndHoldOnceItIsG
     EXPECT_TRUE(std::filesystem::exists(file));
 }
 
+// The switch takes smaller frames than the machines send, and still larger ones than a handshake.
+TEST_F(ClaimsOfServers, FailWhileThePathBetweenTwoDropsLargePackets) {
+    form_empty(3);
+    const auto set_mtu = [&](const char* mtu) {
+        for (const char name : {'b', 'c'})
+            ASSERT_EQ(at(name)
+                          .run_here({"ip", "link", "set", "eth0", "mtu", mtu, "gso_max_segs", "1"})
+                          .status,
+                      0);
+    };
+    for (const char* port : {"to-b", "to-c"})
+        ASSERT_EQ(run({"ip", "link", "set", port, "mtu", "8000"}).status, 0);
+    set_mtu("9000");
+    EXPECT_THAT(await_status_with("lower the MTU"), testing::Not(testing::StartsWith("healthy")));
+    set_mtu("8000");
+    await_status_with("healthy: ");
+}
+
+TEST_F(ClaimsOfServers, FailWhileAFileThatAnArgumentOfEtcdNamesIsOfNoUse) {
+    const std::filesystem::path key = dir() / "jwt.key";
+    const std::filesystem::path logs = dir() / "logs";
+    const Words make_key{"openssl", "genrsa", "-traditional", "-out", key};
+    ASSERT_EQ(run(make_key).status, 0);
+    std::filesystem::create_directory(logs);
+    form_empty(
+        1, {"--set", "etcd_arguments=--auth-token=jwt,sign-method=RS256,priv-key=" + key.string() +
+                         " --log-outputs=stderr," + (logs / "etcd").string()});
+    await_status_with("healthy: ");
+
+    std::filesystem::resize_file(key, 100);
+    await_status_with(key.string() + ": it holds no whole key");
+    ASSERT_EQ(run(make_key).status, 0);
+    await_status_with("healthy: ");
+
+    std::filesystem::remove_all(logs);
+    await_status_with("a start could not use " + logs.string());
+}
+
+TEST_F(ClaimsOfServers, FailWhileTheProgramIsCutShortAndHoldWithAWholeOne) {
+    form_empty(1);
+    const std::filesystem::path program = dir() / "quorate";
+    const auto install = [&](std::uintmax_t size) {
+        std::filesystem::copy_file(quorate_binary(), dir() / "next");
+        std::filesystem::resize_file(dir() / "next", size);
+        std::filesystem::rename(dir() / "next", program);
+    };
+    const std::uintmax_t whole = std::filesystem::file_size(quorate_binary());
+    install(whole);
+    at('a').power_off();
+    at('a').start({}, {"sh", "-c", "shift; exec \"$0\" \"$@\"", program});
+    await_status_with("healthy: ");
+
+    install(1 << 20);
+    await_status_with("was replaced by a file that does not run");
+    install(whole);
+    await_status_with("healthy: ");
+}
+
+TEST_F(ClaimsOfServers, FailWhileOneServerCouldNotSignTheBackupUntilItRestarts) {
+    form_empty(3);
+    std::filesystem::create_directory(dir() / "store");
+    at('a').must({"backup", "enable", dir() / "store"});
+    await_status_with("healthy: 3 of 3 serve, one may fail; backed up ");
+
+    const std::size_t writer = status(at('a'))["backup"]["replica"];
+    Machine& other = at(writer == 2 ? 'b' : 'c');
+    std::filesystem::resize_file(other.layout().pki() / "backup-signing.key", 0);
+    await_status_with("it could not sign the backup");
+    other.power_off();
+    other.start();
+    await_status_with("healthy: ");
+}
+
 TEST_F(ClaimsOfServers, NameTheStuckServerOnItsOwnMachineAndBlameNoOther) {
     form_empty(3);
     await_status_with("healthy: ");
