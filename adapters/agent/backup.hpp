@@ -68,6 +68,7 @@ class Backup {
     };
     // The same object until something in it changes. Null: the backup is off, or not known yet.
     std::shared_ptr<const Access> access() const { return access_; }
+    bool is_enabled() const { return settings_ && settings_->enabled; }
 
   private:
     struct Request;

@@ -163,6 +163,35 @@ TEST_F(Backup, BringsItsCaAndNamedSecretsBackButReplacesNoSecretThatExists) {
     cluster().await_steady(2);
 }
 
+TEST_F(Backup, StatusNamesEachDeletedSecretOfItAlsoForAPodThatHasNoCopy) {
+    install({.set = with_shared_volume({"quorate.backup.continuous=true",
+                                        "quorate.backup.store=file:///backup",
+                                        "quorate.backup.credentials=key"})});
+    const Words create_credentials{"create", "secret", "generic", "key",
+                                   "--from-literal=AWS_REGION=x"};
+    cluster().must_kubectl(create_credentials);
+    make_claim("ReadWriteMany");
+    await_printed("^(healthy): .*backed up");
+
+    cluster().must_kubectl({"delete", "secret", "key"});
+    await_printed("(the Secret key with the credentials of the backup's store is missing)");
+    cluster().must_kubectl(create_credentials);
+    await_printed("^(healthy): ");
+
+    cluster().must_kubectl({"delete", "secret", "q-backup-key"});
+    await_printed("(the Secret q-backup-key with the key that signs the backup is missing)");
+    const std::string former_pod = cluster().pod_uid(2);
+    cluster().delete_pod_and_claim(2);
+    cluster().await("another pod", [&] {
+        const std::string now = cluster().pod_uid(2);
+        return !now.empty() && now != former_pod;
+    });
+    cluster().await_steady(3);
+    await_printed("(kubectl create secret generic q-backup-key)");
+    cluster().must_kubectl({"create", "secret", "generic", "q-backup-key"});
+    await_printed("^(healthy): ");
+}
+
 TEST_F(Backup, OnAClaimOfItsOwnIsSeenAndReadByThePlugin) {
     install({.replicas = 1,
              .set = {"quorate.backup.continuous=true", "quorate.backup.store=file:///backup",

@@ -196,7 +196,10 @@ void ClaimChecks::follow(const Situation& now) {
 }
 
 ClaimChecks::Inputs ClaimChecks::inputs_of(const Situation& now) {
-    Inputs inputs{now.etcd, now.backup != nullptr ? now.backup->access() : nullptr, {}};
+    Inputs inputs{now.etcd,
+                  now.backup != nullptr && now.backup->is_enabled(),
+                  now.backup != nullptr ? now.backup->access() : nullptr,
+                  {}};
     for (const auto& [replica, one] : now.latest)
         inputs.members.emplace_back(replica, one.answers, one.serves, one.cluster_id, one.version);
     return inputs;
@@ -234,7 +237,7 @@ void ClaimChecks::add_own_checks(std::vector<RunnableCheck>& checks, const Situa
         return check_own_certificates(config_, *members_.client(config_.self), cluster);
     });
     for (const PlaceCheck& one : of_place_)
-        add(one.check, one.run);
+        if (one.check != Check::backup_read) add(one.check, one.run);
 }
 
 void ClaimChecks::add_link_checks(std::vector<RunnableCheck>& checks, const Situation& now) {
@@ -277,19 +280,37 @@ void ClaimChecks::add_link_checks(std::vector<RunnableCheck>& checks, const Situ
 }
 
 void ClaimChecks::add_backup_check(std::vector<RunnableCheck>& checks, const Situation& now) {
+    if (!inputs_.has_backup) return;
+    const auto add = [&](std::string subject, auto run) {
+        checks.push_back({Check::backup_read, std::nullopt, std::move(subject), std::move(run)});
+    };
+    const auto of_place = [this] {
+        const auto found = std::ranges::find(of_place_, Check::backup_read, &PlaceCheck::check);
+        return found == of_place_.end() ? check_does_not_apply() : found->run();
+    };
     const auto& access = inputs_.backup;
-    if (!access) return;
+    // A new cluster has no signing key until its leader has made one, so that is no failure.
+    if (!access)
+        return add("no access", [=](const std::stop_token&) {
+            const CheckOutcome place = of_place();
+            return has_passed(place)
+                       ? check_is_unknown("it does not have the keys of the backup yet")
+                       : check_is_unknown(place.what, place.next_step);
+        });
     if (access->is_of_another_pod)
-        return checks.push_back({Check::backup_read, std::nullopt, "",
-                                 [](const std::stop_token&) { return check_does_not_apply(); }});
+        return add("", [=](const std::stop_token&) {
+            const CheckOutcome place = of_place();
+            return has_passed(place) ? check_does_not_apply() : place;
+        });
     const ClusterRecord& record = *now.state.facts.record;
     const BackupReader::Subject subject{*access, record.lineage, record.epoch};
-    checks.push_back({Check::backup_read, std::nullopt, backup_reader_.follow(subject),
-                      [this, subject](const std::stop_token& stop) {
-                          const CheckOutcome read = backup_reader_.read(subject, stop);
-                          return has_passed(read) ? check_backup_needs(config_, subject.access)
-                                                  : read;
-                      }});
+    add(backup_reader_.follow(subject), [=, this](const std::stop_token& stop) {
+        CheckOutcome outcome = backup_reader_.read(subject, stop);
+        if (has_passed(outcome)) outcome = check_backup_needs(config_, subject.access);
+        if (!has_passed(outcome)) return outcome;
+        const CheckOutcome place = of_place();
+        return has_passed(place) ? outcome : place;
+    });
 }
 
 ReplicaEvidence ClaimChecks::evidence() const {

@@ -41,7 +41,8 @@ class ClaimChecks {
     // agent does not make its list of checks anew every second.
     struct Inputs {
         pid_t etcd = 0;
-        std::shared_ptr<const Backup::Access> backup;
+        bool has_backup = false;
+        std::shared_ptr<const Backup::Access> backup;  // null also while its Secrets are missing
         // The replica, whether it answers and serves, its cluster and its release.
         std::vector<std::tuple<std::uint32_t, bool, bool, ClusterId, Version>> members;
         bool operator==(const Inputs&) const = default;

@@ -1,7 +1,9 @@
 #include "adapters/places/pod/pod_checks.hpp"
 
+#include "adapters/config/backup_settings.hpp"
 #include "adapters/config/vcluster/config.hpp"
 #include "adapters/json/field.hpp"
+#include "adapters/kube/backup_secrets.hpp"
 #include "adapters/kube/pki.hpp"
 #include "adapters/kube/pod_paths.hpp"
 #include "adapters/status/claims.hpp"
@@ -11,6 +13,12 @@ namespace quorate::pod {
 namespace {
 
 constexpr Span check_call_deadline = seconds(2);
+
+NextStep creation_of_empty(const kube::Resource& secret) {
+    return {"create an empty one, which the agents fill again",
+            agent::program_action({"kubectl", "create", "secret", "generic", secret.name,
+                                   "--namespace", secret.space})};
+}
 
 }  // namespace
 
@@ -44,6 +52,30 @@ CheckOutcome PodChecks::settings(const std::filesystem::path& config_file) {
                         "controlPlane.statefulSet.persistence.volumeClaim.enabled: true"});
 }
 
+CheckOutcome PodChecks::backup_secrets(const std::filesystem::path& settings_file) {
+    const auto settings = agent::read_backup_settings(settings_file);
+    if (!settings) return check_is_unknown(settings.error());
+    if (!*settings || !(*settings)->enabled) return check_does_not_apply();
+    const auto needs = [&](const kube::Resource& secret, const char* purpose, NextStep step) {
+        const auto answer = client_->get(secret, kube::Read::quorum, check_call_deadline);
+        if (!answer) return check_is_unknown(answer.error());
+        if (answer->ok()) return check_passes();
+        if (answer->status != 404) return check_is_unknown(kube::failure_of(*answer, secret));
+        return check_fails("the Secret " + secret.name + " with " + purpose +
+                               " is missing, and a new pod needs it",
+                           std::move(step));
+    };
+    const kube::Resource key = kube::backup_key_secret_of(pod_.names);
+    const CheckOutcome has_key =
+        needs(key, "the key that signs the backup", creation_of_empty(key));
+    // The backup's own pod has the credentials mounted.
+    if (!has_passed(has_key) || (*settings)->secret.empty() || !(*settings)->pod.empty())
+        return has_key;
+    return needs({"v1", "secrets", pod_.names.space, (*settings)->secret},
+                 "the credentials of the backup's store",
+                 {"create it again, or correct quorate.backup.credentials"});
+}
+
 CheckOutcome PodChecks::ca_secret() {
     const kube::Resource secret = kube::ca_secret_of(pod_.names);
     const auto answer = client_->get(secret, kube::Read::quorum, check_call_deadline);
@@ -56,9 +88,7 @@ CheckOutcome PodChecks::ca_secret() {
     }
     if (answer->status != 404) return check_is_unknown(kube::failure_of(*answer, secret));
     return check_fails("a start needs the Secret " + secret.name + " for the CA, and it is missing",
-                       {"create an empty one, which the agents fill again",
-                        agent::program_action({"kubectl", "create", "secret", "generic",
-                                               secret.name, "--namespace", secret.space})});
+                       creation_of_empty(secret));
 }
 
 CheckOutcome PodChecks::volume_claim() {

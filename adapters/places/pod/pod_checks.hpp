@@ -21,6 +21,8 @@ class PodChecks {
     // Whether the data outlasts the pod, `config_file`, a vcluster.yaml, can be read, and the
     // Secret of the CA fits the volume.
     CheckOutcome settings(const std::filesystem::path& config_file);
+    // Whether the Secrets exist from which a new pod gets what the backup needs.
+    CheckOutcome backup_secrets(const std::filesystem::path& settings_file);
     // Kubernetes keeps a claim that is being deleted only for as long as its pod exists.
     CheckOutcome volume_claim();
     // Fails only if the pod's token is rejected, which does not pass by itself for up to an hour.

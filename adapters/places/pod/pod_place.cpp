@@ -191,7 +191,9 @@ std::vector<PlaceCheck> PodPlace::checks() const {
     const auto read_record = [checks = checks_, store = store_] { return checks->record(*store); };
     return {{Check::settings, std::bind_front(&PodChecks::settings, checks_, spec_.config_file)},
             {Check::volume_claim, std::bind_front(&PodChecks::volume_claim, checks_)},
-            {Check::record, read_record}};
+            {Check::record, read_record},
+            {Check::backup_read, std::bind_front(&PodChecks::backup_secrets, checks_,
+                                                 backup_of_any_pod(spec_.config_map).settings)}};
 }
 
 std::unique_ptr<StoreWatch> PodPlace::watch(Loop& loop) const {
