@@ -277,11 +277,30 @@ void ask(const State& state, Turn<ChangeState>& turn, CommandBody command) {
 Ordinal via(const State& state) {
     return best_via(state.facts).value_or(state.facts.settings.self);
 }
+// etcd judges an addition or a removal by the connections of the member that is asked, which may
+// take a peer for inactive for ever (docs/etcd-facts.md#adding-a-member). So the leader is asked
+// first, and then each other voter that stays, in turn.
+Ordinal via_in_turn(const State& state) {
+    constexpr Span first_turn = seconds(10);  // twice the time that etcd wants a peer connected
+    const Span waited = state.now - state.change.since;
+    if (waited < first_turn) return via(state);
+    std::vector<Ordinal> voters{via(state)};
+    const ProbeFact* first = state.facts.probes.find(voters.front());
+    for (const auto& [ordinal, probe] : state.facts.probes)
+        if (first != nullptr && probe.status.serves && !probe.status.learner &&
+            ordinal != voters.front() && ordinal != state.change.ordinal &&
+            probe.status.member_id != state.change.member_id &&
+            probe.status.cluster_id == first->status.cluster_id)
+            voters.push_back(ordinal);
+    const Span later_turn = state.facts.settings.policy.retry_period * 4;
+    const auto turns = static_cast<std::size_t>(1 + (waited.us - first_turn.us) / later_turn.us);
+    return voters[turns % voters.size()];
+}
 void move_leader(const State& state, Turn<ChangeState>& turn) {
     ask(state, turn, MoveLeader{state.change.ordinal, *heir(state), state.lease.fence});
 }
 void remove(const State& state, Turn<ChangeState>& turn) {
-    ask(state, turn, RemoveMember{via(state), state.change.member_id, state.lease.fence});
+    ask(state, turn, RemoveMember{via_in_turn(state), state.change.member_id, state.lease.fence});
 }
 void expel(const State& state, Turn<ChangeState>& turn) {
     if (record_names_a_later_member(state)) return;
@@ -290,7 +309,7 @@ void expel(const State& state, Turn<ChangeState>& turn) {
 void add_learner(const State& state, Turn<ChangeState>& turn) {
     const Ordinal ordinal = state.change.ordinal;
     ask(state, turn,
-        AddLearner{via(state), ordinal, state.facts.settings.address_of(ordinal).peer_url,
+        AddLearner{via_in_turn(state), ordinal, state.facts.settings.address_of(ordinal).peer_url,
                    state.lease.fence});
 }
 void admit(const State& state, Turn<ChangeState>& turn) {

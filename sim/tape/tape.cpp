@@ -370,6 +370,7 @@ Tape draw_tape(const TapeOptions& options) {
     tape.replicas = sizes[draws.below(std::size(sizes))];
     if (options.replicas != 0) tape.replicas = options.replicas;
     tape.policy = draws.chance(33) ? PodManagement::ordered : PodManagement::parallel;
+    tape.addresses_change = tape.place == PlaceKind::pods;
     if (options.is_in_vcluster) {
         tape.policy = PodManagement::parallel;
         tape.pod_grace = seconds(15);
@@ -397,6 +398,7 @@ Config config_of(const Tape& tape) {
     config.place = tape.place;
     config.adopts = tape.adopts;
     config.owner_removes = tape.owner_removes;
+    config.addresses_change = tape.addresses_change;
     config.owner_habit = OwnerHabit::tries;
     config.desired = Desired{tape.replicas, tape.policy};
     config.version = tape.version;
@@ -421,6 +423,7 @@ std::string text_of(const Tape& tape, const std::string& claim) {
          << (tape.backs_up ? "\nbackup on" : "") << (tape.compacts ? "" : "\ncompaction off")
          << (tape.place == PlaceKind::servers ? "\nplace servers" : "")
          << (tape.adopts ? "\nbegin adoption" : "") << (tape.owner_removes ? "\nhook removes" : "")
+         << (tape.addresses_change ? "\naddresses change" : "")
          << (tape.idle_after ? "\nidle-after " + text_of(*tape.idle_after) : "")
          << (tape.pod_grace ? "\ngrace " + text_of(*tape.pod_grace) : "") << "\nreplicas "
          << tape.replicas << (tape.policy == PodManagement::ordered ? " ordered\n" : " parallel\n");
@@ -463,6 +466,8 @@ class Reader {
             tape_.backs_up = value == "on";
         else if (words[0] == "compaction")
             tape_.compacts = value != "off";
+        else if (words[0] == "addresses" && value == "change")
+            tape_.addresses_change = true;
         else if (words[0] == "idle-after" && parse_span(value))
             tape_.idle_after = parse_span(value);
         else if (words[0] == "grace" && parse_span(value))

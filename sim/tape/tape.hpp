@@ -25,6 +25,8 @@ struct Tape {
     bool compacts = true;   // Policy::compacts
     bool adopts = false;    // Config::adopts, by a person who tries at random
     bool owner_removes = false;
+    bool addresses_change =
+        false;  // with each start, which etcd may take badly (Cluster::connected)
     std::optional<Span> idle_after;  // Config::idle_after
     std::optional<Span> pod_grace;   // Config::pod_grace
     Span faults_end;

@@ -491,7 +491,14 @@ bool Cluster::connected(std::uint8_t a, std::uint8_t b, Span least) const {
     if (!processes_[a].up() || !processes_[b].up() || !network_.linked(a, b)) return false;
     const Instant since =
         std::max({processes_[a].up_since, processes_[b].up_since, network_.linked_since(a, b)});
-    return kernel_.now - since >= least;
+    return kernel_.now - since >= least && !takes_for_inactive(a, b, since);
+}
+
+// After one in 16 starts of `b`, until either starts again or their link is renewed
+// (docs/etcd-facts.md#adding-a-member). `since`: when the last of these happened.
+bool Cluster::takes_for_inactive(std::uint8_t a, std::uint8_t b, Instant since) const {
+    return addresses_change_ && since == processes_[b].up_since && processes_[a].up_since < since &&
+           mix(static_cast<std::uint64_t>(since.us), a) % 16 == 0;
 }
 
 std::size_t Cluster::connected_voters(std::uint8_t o, Span least) const {

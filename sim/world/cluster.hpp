@@ -248,6 +248,8 @@ class Cluster : private Footing {
 
     // Without leaps each heartbeat is an event of its own. The life is the same either way.
     void set_leaps(bool leaps) { leaps_ = leaps; }
+    // True: a member has a new address after each start, as in a pod.
+    void set_addresses_change(bool change) { addresses_change_ = change; }
     // Call this before changing from outside anything that a heartbeat on its way could meet.
     void wake();
 
@@ -345,6 +347,7 @@ class Cluster : private Footing {
     std::uint8_t address_of(std::uint8_t from, const View& view);
     std::optional<std::uint8_t> twin_of(std::uint8_t from, const Message& message) const;
     bool connected(std::uint8_t a, std::uint8_t b, Span least) const;
+    bool takes_for_inactive(std::uint8_t a, std::uint8_t b, Instant since) const;
     std::size_t connected_voters(std::uint8_t o, Span least) const;
     std::optional<std::uint8_t> leader_of(std::uint8_t o) const;
 
@@ -376,6 +379,7 @@ class Cluster : private Footing {
     };
     std::vector<Beat> beats_;  // heartbeats on their way
     bool leaps_ = true;
+    bool addresses_change_ = false;
     std::vector<std::uint64_t> matches_;  // used in advance_commit; a member to reuse its memory
 };
 

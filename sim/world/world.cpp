@@ -54,6 +54,7 @@ World::World(Config given)
       faults(*this),
       retention_(config.volumes) {
     cluster.set_leaps(config.leaps);
+    cluster.set_addresses_change(config.addresses_change);
     store.desired = config.desired;
     if (!has_host()) {
         store.desired.policy = PodManagement::ordered;  // the first server founds alone

@@ -54,6 +54,8 @@ struct Config {
     bool begins_with_data = false;  // the cluster begins with a restore
     bool adopts = false;            // etcd runs without Quorate at first
     bool owner_removes = false;     // in pods: its manager removes a member when the pod ends
+    bool addresses_change =
+        false;  // with each start, which etcd may take badly (Cluster::connected)
     OwnerHabit owner_habit = OwnerHabit::waits;
     Onlooker* onlooker = nullptr;  // must outlive the world
     std::vector<Released>* released_into = nullptr;

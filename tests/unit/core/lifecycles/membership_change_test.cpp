@@ -344,6 +344,17 @@ TEST(MembershipChange, ALearnerThatIsNoLongerDesiredIsRemovedAtOnce) {
     EXPECT_EQ("H17 RemoveMember -> removing", moved(turn_membership_change(state)));
 }
 
+TEST(MembershipChange, AChangeThatLastsIsAskedOfEachVoterThatStaysInTurn) {
+    for (const auto& [waited, via] : {std::pair(9, 0U), {10, 1U}, {12, 0U}}) {
+        State removes = removal(removing);
+        State adds = addition(adding);
+        it_asks_admission(adds);
+        removes.change.since = adds.change.since = now - seconds(waited);
+        EXPECT_EQ(Ordinal{via}, command_of<RemoveMember>(turn_membership_change(removes)).via);
+        EXPECT_EQ(Ordinal{via}, command_of<AddLearner>(turn_membership_change(adds)).via);
+    }
+}
+
 TEST(MembershipChange, APauseRemovesNoLearner) {
     State state = addition();
     state.facts.desired->replicas = 0;
