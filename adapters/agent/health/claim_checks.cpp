@@ -41,8 +41,7 @@ CheckOutcome link_outcome(const AgentConfig& config, const std::string& port, Or
         "it cannot open a new connection to the " + port + " of " + named({target}) + ": " + error,
         {std::string(config.home.empty() ? "let no firewall" : "let no NetworkPolicy") +
          " block that port between the two; check also the route, the MTU, the name, the "
-         "certificates and "
-         "both clocks"});
+         "certificates and both clocks"});
 }
 
 // The members' heartbeats are small, and so is a handshake. A path that drops only the largest

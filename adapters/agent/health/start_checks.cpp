@@ -26,7 +26,6 @@
 namespace quorate::agent {
 namespace {
 
-constexpr Span version_deadline = seconds(10);
 namespace fs = std::filesystem;
 
 // A start of the agent writes a new table and a new log of its journal.
@@ -225,6 +224,7 @@ std::vector<FileStamp> stamps_of_quorate() {
 
 // The loader may print a warning first.
 bool prints_its_version(const fs::path& quorate) {
+    constexpr Span version_deadline = seconds(10);
     const auto output = output_of({.command = {quorate, "version"}}, version_deadline);
     return output && ("\n" + *output).find("\nquorate ") != std::string::npos;
 }
