@@ -42,14 +42,22 @@ bool there_is_work(const State& state) {
 bool request_is_under_way(const State& state) { return in_flight<AcquireLease>(state); }
 bool lease_is_granted(const State& state) { return state.lease.fence.value != 0; }
 bool lease_is_gone(const State& state) { return !lease_is_granted(state); }
+// The cluster was restored or rebuilt, and this agent's copy of the record is from before that.
+bool list_is_of_another_cluster(const Facts& facts) {
+    return facts.list && facts.list_current && facts.record &&
+           facts.record->cluster_id != ClusterId{} &&
+           facts.list->cluster_id != facts.record->cluster_id;
+}
 // A change that has begun is finished before the lease is given back, unless this agent may make no
-// more decisions.
+// more decisions, or cannot finish it. The other agents need the lease to heal the new cluster.
 bool work_is_under_way(const State& state) {
     const ClusterPhase phase = state.cluster.phase;
     const bool changes = phase == ClusterPhase::growing || phase == ClusterPhase::shrinking ||
                          phase == ClusterPhase::repairing ||
                          state.change.phase != ChangePhase::idle || space_is_work(state);
-    return (changes && state.facts.halted_because.empty()) || in_flight<WriteRecord>(state) ||
+    const bool can_finish =
+        state.facts.halted_because.empty() && !list_is_of_another_cluster(state.facts);
+    return (changes && can_finish) || in_flight<WriteRecord>(state) ||
            in_flight<ListMembers>(state);
 }
 bool lease_is_unneeded(const State& state) {
