@@ -96,6 +96,7 @@ constexpr Rule<AlarmState> rules[] = {
           "the CORRUPT alarm is raised for the only member",
           {"restore a snapshot, or, if the member's data is correct, run", ActionKind::disarm_alarm}},
     {K03,  raised,    all_voters_agree,      disarm, disarming, "all voters have the same content and no suspect data is in use; disarms the alarm"},
+    {wait, disarming, alarms_are_unknown},
     {K05,  disarming, doubt_is_gone,         begin,  clear,     "the alarm is disarmed"},
     {K06,  disarming, disarming_had_time,    begin,  raised,    "the alarm is still active; compares the members again"},
     {K07,  parked,    doubt_is_gone,         begin,  clear,     "no member's content is suspect any more"},

@@ -54,6 +54,14 @@ TEST(Alarm, EndsInEachPhaseWhenNoMemberReportsItAnyMore) {
     EXPECT_EQ("K07 -> clear", moved(turn_alarm(state)));
 }
 
+TEST(Alarm, DoesNotCountAsDisarmedWhileNoMemberAnswers) {
+    State state = test::state();
+    for (auto& [ordinal, probe] : state.facts.probes)
+        probe.status = {};
+    state.alarm.phase = disarming;
+    EXPECT_FALSE(turn_alarm(state));
+}
+
 TEST(Alarm, IsDisarmedWhenAllVotersHoldTheSame) {
     const State state = compared(alarmed(), HashVerdict::equal);
     EXPECT_EQ("K03 DisarmCorrupt -> disarming", moved(turn_alarm(state)));
