@@ -564,10 +564,12 @@ void Agent::execute(std::uint32_t slot) {
     if (waiting.begun) {
         CommandResult result = waiting.result;
         if (auto* compared = std::get_if<ContentCompared>(&result))
-            for (auto& [ordinal, hash] : compared->hashes)
-                if (const auto o = static_cast<std::uint8_t>(ordinal.value);
-                    !world_.network.connects(self_, o) || !world_.cluster.process(o).up())
+            for (auto& [ordinal, hash] : compared->hashes) {
+                const auto o = static_cast<std::uint8_t>(ordinal.value);
+                world_.cluster.end_stall_if_due(o);
+                if (!world_.network.connects(self_, o) || !world_.cluster.process(o).up())
                     hash = {};
+            }
         return answer(waiting, Done{}, std::move(result));
     }
     if (ends_in_etcd(waiting.command.body) && now() >= waiting.command.deadline)

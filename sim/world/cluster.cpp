@@ -433,6 +433,11 @@ void Cluster::stall(std::uint8_t o, Span takes) {
     p.busy = true;
 }
 
+void Cluster::end_stall_if_due(std::uint8_t o) {
+    const Process& p = at(o);
+    if (p.busy && !p.frozen && p.busy_until <= kernel_.now) end_stall(o);
+}
+
 void Cluster::end_stall(std::uint8_t o) {
     wake();
     ++topology_;

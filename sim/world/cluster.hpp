@@ -222,6 +222,8 @@ class Cluster : private Footing {
     bool defragment(std::uint8_t ordinal);
     // It answers and applies nothing for so long, or until an earlier such work has ended.
     void stall(std::uint8_t ordinal, Span takes);
+    // Each tick calls this, and so does the answer of the work that has stalled the member.
+    void end_stall_if_due(std::uint8_t ordinal);
     // Changes bytes of a value on the disk: the member then answers something else than was
     // written.
     void change_content(std::uint8_t ordinal);

@@ -101,7 +101,7 @@ void Cluster::tick(std::uint8_t o) {
                                                               : Fault::crash_loop);
         return end(o, around.ends_as);
     }
-    if (p.busy && p.busy_until <= kernel_.now) end_stall(o);
+    end_stall_if_due(o);
     if (around.applies != 0 && !p.busy) apply_entries(o, around.applies);
     if (!p.up()) return;
     ++p.elapsed;

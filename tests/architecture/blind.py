@@ -32,7 +32,7 @@ PORTS = {
 # or is followed is not in the list.
 CLUSTER = set(
     "add_learner alarm asks_for_passwords binary defragment end hash_answer medium members move_leader "
-    "cancel_downgrade enable_downgrade is_downgrading_to "
+    "cancel_downgrade enable_downgrade end_stall_if_due is_downgrading_to "
     "process promote read_through rebuild remove resize revision stall start status stop surroundings".split()
 )
 # Its own part in the consensus. What the others have accepted, and what was chosen, is not in the list.
