@@ -32,6 +32,36 @@ bool has_volume_that_goes(const CheckResult& result) {
     return result.check == Check::volume_claim && result.truth == Truth::fails;
 }
 
+// The usual step for a rejected token is a rolling restart. That waits for a pod that is not ready,
+// and such a pod waits for an agent with a token.
+void restart_one_pod_for_a_token(std::vector<CheckResult>& results, const ClusterStatus& status) {
+    const auto lacks_token = [](const CheckResult& result) {
+        return result.check == Check::record && result.truth == Truth::fails;
+    };
+    const auto waiting = std::ranges::find(status.members, false, &MemberReport::ready);
+    if (status.prompt.statefulset.empty() || waiting == status.members.end()) return;
+    std::optional<Ordinal> chosen;
+    for (const MemberReport& member : status.members) {
+        if (!votes_and_serves(member)) continue;
+        if (std::ranges::none_of(results, [&](const CheckResult& result) {
+                return lacks_token(result) && result.replica == member.ordinal;
+            }))
+            return;
+        if (!chosen || !member.leader) chosen = member.ordinal;
+    }
+    if (!chosen) return;
+    const NextStep restart{
+        "a rolling restart would wait for " + pod_name(waiting->ordinal, status.prompt) +
+            ". Once the ServiceAccount exists, wait up to an hour for new tokens, or restart one "
+            "pod" +
+            (tolerance_of(status).members.value_or(0) > 0
+                 ? ""
+                 : ", which stops writes until it is back"),
+        pod_deletion(*chosen, status.prompt)};
+    for (CheckResult& result : results)
+        if (lacks_token(result)) result.next_step = restart;
+}
+
 // Only the first gets a command: two pods that end together may take the quorum and its data.
 void order_pods_that_go(std::vector<CheckResult>& results, const ClusterStatus& status) {
     if (std::ranges::none_of(results, has_volume_that_goes)) return;
@@ -289,6 +319,7 @@ void add_claims(ClusterStatus& status, const std::vector<CheckResult>& outside) 
             if (std::ranges::none_of(outside, is_same)) facts.results.push_back(std::move(result));
         }
     }
+    restart_one_pod_for_a_token(facts.results, status);
     order_pods_that_go(facts.results, status);
     compare_with_writer(facts.results, status);
     doubt_replacements(facts.results, status);

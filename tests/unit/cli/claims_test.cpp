@@ -241,6 +241,15 @@ TEST_F(ClaimsInPods, EndNoPodWithItsVolumeWhileNoMemberCouldBeAdded) {
     EXPECT_THAT(text(), HasSubstr("restart the kubelet"));
 }
 
+TEST_F(ClaimsInPods, RestartOnePodForATokenOnlyIfNoAgentCanRepairThePodThatIsNotReady) {
+    place({"a", "b", "c"});
+    agents[2].self.ready = false;
+    refute(0, Check::record);
+    EXPECT_THAT(text(), testing::Not(HasSubstr("kubectl delete pod")));
+    refute(1, Check::record);
+    EXPECT_THAT(text(), HasSubstr("which stops writes until it is back: kubectl delete pod db-"));
+}
+
 TEST_F(ClaimsInPods, DoNotEndTheOnlyPodWithItsVolume) {
     place({"a"});
     refute(0, Check::volume_claim);
