@@ -114,6 +114,14 @@ void Replication::note_voter(MemberId voter) {
     carry_out(participant_->wake(clock::since_boot()));
 }
 
+Result<void> Replication::keep_key_list() {
+    auto stamps = stamps_of({layout_.key_list()});
+    if (!participant_ || stamps == key_list_stamps_) return {};
+    QUORATE_TRY(write_key_list(layout_, participant_->acceptor()));
+    key_list_stamps_ = std::move(stamps);
+    return {};
+}
+
 void Replication::address_is(Ordinal replica, const std::string& address) {
     if (replica == self_.replica) return contacts_.own_address_is(address);
     consensus::Addresses one;

@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 
+#include "adapters/base/file_stamps.hpp"
 #include "adapters/base/loop.hpp"
 #include "adapters/base/warn.hpp"
 #include "adapters/servers/calls.hpp"
@@ -48,6 +49,8 @@ class Replication {
     void note_unlisted_caller(const std::string& address,
                               const std::optional<consensus::ServerName>& claimed);
     void note_voter(MemberId voter);
+    // Writes the list of keys again if something else has changed or deleted its file.
+    Result<void> keep_key_list();
     void address_is(Ordinal replica, const std::string& address);
 
   private:
@@ -91,6 +94,7 @@ class Replication {
     const std::uint64_t boot_;
 
     std::optional<consensus::Participant> participant_;  // absent after a sync has failed
+    std::vector<FileStamp> key_list_stamps_;
     consensus::Contacts contacts_;
     bool has_met_a_split_;
     consensus::ServerName given_up_by_;

@@ -180,7 +180,8 @@ class Server {
             etcd_ = std::move(running);
         move_etcd_output();
         if (layout_.is_of_up()) endpoints_.clear();  // another server may have written the file
-        for (const Result<void>& followed : {follow_network(), follow_membership()})
+        for (const Result<void>& followed :
+             {follow_network(), follow_membership(), replication_.keep_key_list()})
             if (!followed) print(text_of(followed.error()));
         follow();
         tend_children();

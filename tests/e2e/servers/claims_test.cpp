@@ -240,6 +240,22 @@ TEST_F(ClaimsOfServers, FailWhileOneServerCouldNotSignTheBackupUntilItRestarts) 
     await_status_with("healthy: ");
 }
 
+TEST_F(ClaimsOfServers, HoldAfterTheListOfKeysWasEmptiedBecauseItIsWrittenAgain) {
+    form_empty(3);
+    await_status_with("healthy: ");
+    const std::filesystem::path file = at('c').layout().key_list();
+    // Each change of the acceptor writes the list too, and an idle cluster has none.
+    std::string acceptor;
+    await("the list of keys without a change of the acceptor", [&] {
+        if (text_of(file).empty()) return false;
+        const std::string now = text_of(at('c').layout().acceptor());
+        if (std::exchange(acceptor, now) == now) return true;
+        std::filesystem::resize_file(file, 0);
+        return false;
+    });
+    await_status_with("healthy: ");
+}
+
 TEST_F(ClaimsOfServers, NameTheStuckServerOnItsOwnMachineAndBlameNoOther) {
     form_empty(3);
     await_status_with("healthy: ");
