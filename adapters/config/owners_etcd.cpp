@@ -247,10 +247,10 @@ std::string OwnersEtcd::option(const std::string& name, const std::string& other
     return found == options_.end() || found->second.empty() ? otherwise : found->second;
 }
 
-// The words for false of Go's flags and of YAML 1.1.
-bool OwnersEtcd::is_on(const std::string& name) const {
-    const std::string value = option(name, "false");
-    return value.find_first_of("fFnN0") != 0 && value != "off";
+bool is_on(const EtcdOptions& options, const std::string& name) {
+    const auto found = options.find(name);
+    const std::string value = found == options.end() ? "" : found->second;
+    return !value.empty() && value.find_first_of("fFnN0") != 0 && value != "off";
 }
 
 std::filesystem::path OwnersEtcd::path_of(const std::string& name) const {
@@ -305,7 +305,7 @@ std::vector<std::string> OwnersEtcd::storage_arguments() const {
 Result<void> OwnersEtcd::check_options() const {
     const std::string where = config_file_.empty() ? start_.unit : config_file_.string();
     for (const auto& [name, why] : refused_switches)
-        if (is_on(name)) return refused(std::string(name) + " " + why, where);
+        if (is_on(options_, name)) return refused(std::string(name) + " " + why, where);
     return {};
 }
 

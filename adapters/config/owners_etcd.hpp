@@ -40,6 +40,8 @@ using EtcdOptions = std::map<std::string, std::string>;
 
 // Of arguments as Go reads them: "--name=a", "-name a", or a switch alone, which is "true".
 EtcdOptions options_in(const std::vector<std::string>& arguments);
+// Whether a switch is given, and not with one of the words for false of Go's flags or of YAML 1.1.
+bool is_on(const EtcdOptions& options, const std::string& name);
 
 // None for a port that has no TLS.
 struct EtcdKeys {
@@ -64,7 +66,6 @@ class OwnersEtcd {
     const std::filesystem::path& config_file() const { return config_file_; }  // empty: none
     const EtcdOptions& options() const { return options_; }
     std::string option(const std::string& name, const std::string& otherwise = "") const;
-    bool is_on(const std::string& name) const;
     std::filesystem::path data_directory() const;
     std::filesystem::path wal_directory() const;  // empty: the log is in the data directory
     std::string client_url() const;

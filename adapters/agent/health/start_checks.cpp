@@ -171,7 +171,7 @@ CheckOutcome check_token_keys(const AgentConfig& config) {
 // etcd creates such a file, but its directory only if it rotates the log.
 CheckOutcome check_log_outputs(const AgentConfig& config) {
     const EtcdOptions options = options_of(config);
-    if (options.contains("enable-log-rotation")) return check_passes();
+    if (is_on(options, "enable-log-rotation")) return check_passes();
     for (const std::string& output : items_of(options, "log-outputs")) {
         if (!output.starts_with('/') || output.starts_with("/dev/")) continue;
         const fs::path needed = present(output) ? fs::path(output) : fs::path(output).parent_path();

@@ -193,7 +193,8 @@ TEST_F(ClaimsOfServers, FailWhileAFileThatAnArgumentOfEtcdNamesIsOfNoUse) {
     std::filesystem::create_directory(logs);
     form_empty(
         1, {"--set", "etcd_arguments=--auth-token=jwt,sign-method=RS256,priv-key=" + key.string() +
-                         " --log-outputs=stderr," + (logs / "etcd").string()});
+                         " --enable-log-rotation=false --log-outputs=stderr," +
+                         (logs / "etcd").string()});
     await_status_with("healthy: ");
 
     std::filesystem::resize_file(key, 100);
