@@ -37,6 +37,9 @@ make_node_network() {
     local node=$1 number netns
     number=$(node_number "$node")
     netns=$cluster-$node
+    # A start that failed leaves its namespace, and the kernel takes its time to remove the link of a deleted one.
+    remove_netns "$netns"
+    in_plane ip link delete "$node" 2>/dev/null || true
     make_netns "$netns"
     # The same MAC address each time, or the other nodes keep sending to the old one.
     in_plane ip link add "$node" type veth peer name eth0 netns "$netns" \
