@@ -39,7 +39,7 @@ make_node_network() {
     netns=$cluster-$node
     # A start that failed leaves its namespace, and the kernel takes its time to remove the link of a deleted one.
     remove_netns "$netns"
-    in_plane ip link delete "$node" 2>/dev/null || true
+    in_plane ip link delete "$node" 2>/dev/null || true # usually it is gone already
     make_netns "$netns"
     # The same MAC address each time, or the other nodes keep sending to the old one.
     in_plane ip link add "$node" type veth peer name eth0 netns "$netns" \
