@@ -191,10 +191,12 @@ TEST_F(ClaimsOfServers, FailWhileAFileThatAnArgumentOfEtcdNamesIsOfNoUse) {
     const Words make_key{"openssl", "genrsa", "-traditional", "-out", key};
     ASSERT_EQ(run(make_key).status, 0);
     std::filesystem::create_directory(logs);
+    // etcd 3.4 has no log rotation, and rejects the flag.
+    const std::string no_rotation =
+        etcd_release()->version < Version{3, 5, 0} ? "" : " --enable-log-rotation=false";
     form_empty(
         1, {"--set", "etcd_arguments=--auth-token=jwt,sign-method=RS256,priv-key=" + key.string() +
-                         " --enable-log-rotation=false --log-outputs=stderr," +
-                         (logs / "etcd").string()});
+                         no_rotation + " --log-outputs=stderr," + (logs / "etcd").string()});
     await_status_with("healthy: ");
 
     std::filesystem::resize_file(key, 100);
