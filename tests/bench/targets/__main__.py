@@ -61,9 +61,10 @@ def main():
     options.out.mkdir(parents=True, exist_ok=True)
     file = options.out / "rounds.json"
     days = json.loads(file.read_text()) if file.exists() else {}
+    date = datetime.date.today().isoformat()  # a run that passes midnight is still one run
 
     def keep(results):
-        today = days.setdefault(datetime.date.today().isoformat(), {"machine": machine.description(), "results": {}})
+        today = days.setdefault(date, {"machine": machine.description(), "results": {}})
         for (row, mib), result in results.items():
             today["results"].setdefault(row, {})[str(mib)] = result
         file.write_text(json.dumps(dict(sorted(days.items())[-2:])) + "\n")
