@@ -201,6 +201,10 @@ std::optional<Finding> of_own_etcd(const State& state) {
         return work(self, {}, "its content may differ from that of the other members",
                     "compares the members' content and replaces any member that differs");
     if (auto planned = of_planned_restart(state, self)) return planned;
+    // The other agents take the turn away if this lasts too long (Y04).
+    if (!own.answers && facts.space.own_etcd_defragments && has_own_turn(facts))
+        return work(self, quiet_since(facts, self), "etcd defragments its database as planned",
+                    "waits for the member to serve again");
     if (!own.answers) {
         Finding found = trouble("etcd is running but does not answer", "waits for etcd to answer");
         // An etcd that starts answers only once it has found a quorum.
@@ -345,7 +349,7 @@ std::optional<Finding> of_space(const State& state) {
                         {}}};
     switch (space.phase) {
         case SpacePhase::wanting:
-            return full("frees space as soon as all members are serving");
+            return full("frees space once each member is serving, or has stayed away");
         case SpacePhase::compacting:
             return full("frees space: compacts the history");
         case SpacePhase::defragmenting: {

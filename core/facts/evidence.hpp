@@ -42,6 +42,11 @@ Instant serves_since(const Facts& facts);
 // The replica whose etcd reports itself as the leader and serves; nullopt: unknown.
 std::optional<Ordinal> leader_of(const Facts& facts);
 
+// The record gives this replica the turn to restart.
+inline bool has_own_turn(const Facts& facts) {
+    return facts.record && facts.record->turn == facts.settings.self;
+}
+
 // The members that CORRUPT alarms name, as reported by any member, sorted; 0: an alarm that names
 // no member.
 std::vector<MemberId> accused(const Facts& facts);

@@ -337,7 +337,14 @@ struct Fold {
         state.facts.operations.cancel = seen.operation;
         state.facts.operations.cancel_at = state.now;
     }
-    void operator()(const HealthChecked& seen) const { state.facts.health_problem = seen.problem; }
+    void operator()(const HealthChecked& seen) const {
+        Facts& facts = state.facts;
+        facts.health_problem = seen.problem;
+        if (!seen.storage_fails)
+            facts.storage_fails_since.reset();
+        else if (!facts.storage_fails_since)
+            facts.storage_fails_since = state.now;
+    }
     void operator()(const FormerDataSeen& seen) const { state.facts.former_data = seen.folders; }
     void operator()(const SyncsTimed& seen) const { state.facts.syncs = seen; }
     void operator()(const CommandEnded& seen) const { fold_outcome(state, seen); }

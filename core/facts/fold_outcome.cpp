@@ -1,6 +1,7 @@
 #include "core/facts/fold_outcome.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/base/limits.hpp"
 #include "core/facts/evidence.hpp"
@@ -144,7 +145,9 @@ void note_outcome(State& state, const Command& command, bool done) {
         std::holds_alternative<RebuildEtcd>(command.body) ||
         std::holds_alternative<InstallData>(command.body))
         facts.disk.reset();
-    if (std::holds_alternative<StartEtcd>(command.body)) facts.space.defragments_at_start = false;
+    if (std::holds_alternative<StartEtcd>(command.body))
+        facts.space.own_etcd_defragments =
+            std::exchange(facts.space.defragments_at_start, false) && done && has_own_turn(facts);
     if (std::holds_alternative<SetAsideData>(command.body) && done && facts.repeated_exit.times > 0)
         facts.repeated_exit.data_was_replaced = true;
     if (std::holds_alternative<DeleteFormerData>(command.body)) {

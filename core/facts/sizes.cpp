@@ -46,6 +46,7 @@ bool is_wasteful(const MemberStatus& status, const Settings& settings) {
 void note_sizes(State& state, const ProbeFact& before, const MemberStatus& now) {
     if (!now.storage) return;
     SpaceFacts& space = state.facts.space;
+    space.own_etcd_defragments = false;
     space.growth = growth_since(state, before, now);
     if (now.storage->live) keep_live_size(state.facts, {state.now, *now.storage->live});
     if (space.compacted && *space.compacted != now.storage->compacted)

@@ -17,9 +17,7 @@ namespace quorate {
 namespace {
 
 bool cannot_write(const State& state) { return !may_write_record(state, state.restart.retry_at); }
-bool has_turn(const State& state) {
-    return state.facts.record && state.facts.record->turn == state.facts.settings.self;
-}
+bool has_turn(const State& state) { return has_own_turn(state.facts); }
 bool lacks_turn(const State& state) { return !has_turn(state); }
 bool own_member_serves(const State& state) {
     return state.facts.etcd_running && serves(state.facts, state.facts.settings.self);

@@ -8,6 +8,7 @@
 #include "core/facts/sizes.hpp"
 #include "core/lifecycles/table.hpp"
 #include "core/rules/content.hpp"
+#include "core/rules/quorum.hpp"
 #include "core/rules/space.hpp"
 
 namespace quorate {
@@ -72,20 +73,35 @@ bool history_threatens(const State& state) {
            state.now >= state.space.retry_at;
 }
 
-// A member does not answer while it is defragmented. So no member is defragmented while another is
-// away or a learner is being added.
-bool all_members_serve(const State& state) {
+// A member that restarts, or that another agent is defragmenting, answers again before this.
+bool stays_away(const State& state, Ordinal replica) {
+    const Facts& facts = state.facts;
+    const ProbeFact* probe = facts.probes.find(replica);
+    if (probe == nullptr || probe->status.answers) return false;
+    const Span limit = facts.settings.policy.quorum_lost_after + time_for_data_within_quota(facts);
+    return state.now >= std::max(probe->quiet_since, facts.slept_at) + limit;
+}
+// A member answers no client while it is defragmented. So that waits while a learner is being
+// added, or another member may be about to return. But one that stays away must not keep writes
+// refused for good: a member that is being defragmented still votes
+// (docs/etcd-facts.md#full-database).
+bool members_are_ready(const State& state) {
     const Facts& facts = state.facts;
     if (!list_is_evidence(state)) return false;
-    return std::all_of(facts.list->members.begin(), facts.list->members.end(),
-                       [&](const ListedMember& member) {
-                           const auto ordinal = ordinal_of(facts, member);
-                           return !member.learner && ordinal && serves(facts, *ordinal);
-                       });
+    std::size_t serving = 0;
+    for (const ListedMember& member : facts.list->members) {
+        const auto ordinal = ordinal_of(facts, member);
+        if (member.learner || !ordinal) return false;
+        if (serves(facts, *ordinal))
+            ++serving;
+        else if (!stays_away(state, *ordinal))
+            return false;
+    }
+    return serving >= quorum(facts.list->members.size());
 }
 bool cluster_is_unsettled(const State& state) {
     return state.cluster.phase != ClusterPhase::steady || state.change.phase != ChangePhase::idle ||
-           content_is_doubted(state.facts) || !all_members_serve(state) ||
+           content_is_doubted(state.facts) || !members_are_ready(state) ||
            is_adopting(state.facts.record) || state.now < state.space.retry_at;
 }
 bool may_compact(const State& state) {

@@ -48,6 +48,18 @@ SlowDiskPlan plan_of(const State& state) {
     return plan_for_slow_disks(speeds);
 }
 
+// An etcd without its files exits within 30 s, and the clients of a leader that exits wait for an
+// election. There is one attempt for each failure, or members that share a failed disk would pass
+// the leadership around.
+bool leaders_storage_fails(const State& state) {
+    const Facts& facts = state.facts;
+    const auto& since = facts.storage_fails_since;
+    return since && state.tuning.handed_over_at < *since &&
+           leader_of(facts) == facts.settings.self &&
+           successor_of_own_member(facts) != MemberId{} && !facts.desired->is_paused() &&
+           facts.halted_because.empty() && !is_adopting(facts.record) &&
+           !content_is_doubted(facts) && !in_flight<HandOver>(state);
+}
 bool attempt_is_recent(const State& state) { return state.now < state.tuning.retry_at; }
 bool another_disk_is_faster(const State& state) {
     return std::holds_alternative<LeadershipTransfer>(plan_of(state));
@@ -82,6 +94,11 @@ void attempt(const State& state, Turn<TuningState>& turn, CommandBody command) {
 void hand_over(const State& state, Turn<TuningState>& turn) {
     attempt(state, turn, HandOver{std::get<LeadershipTransfer>(plan_of(state)).to});
 }
+void step_down(const State& state, Turn<TuningState>& turn) {
+    turn.next.handed_over_at = state.now;
+    turn.detail = state.facts.health_problem;
+    turn.commands.emplace_back(HandOver{successor_of_own_member(state.facts)});
+}
 void prepare(const State& state, Turn<TuningState>& turn) {
     const OperationId id{mix(state.facts.entropy, state.seq.value) | 1};
     attempt(state, turn, PrepareGeneration{id, std::get<RaiseElectionTimeout>(plan_of(state)).to});
@@ -104,6 +121,7 @@ using enum RuleId;
 // clang-format off
 constexpr Rule<TuningState> rules[] = {
     // id  while      when                    do            then       because
+    {I05,  idle,      leaders_storage_fails,  step_down,    idle,      "this member leads, but its files are gone or its disk fails; hands the leadership over before etcd exits"},
     {wait, idle,      attempt_is_recent},
     {I01,  idle,      another_disk_is_faster, hand_over,    idle,      "this member leads from a slow disk; hands the leadership to a voter whose disk is faster"},
     {I02,  idle,      timeout_is_too_short,   prepare,      preparing, "the leader's disk is too slow for the election timeout, and no other is much faster; prepares a longer timeout"},

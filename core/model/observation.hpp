@@ -96,7 +96,8 @@ struct CancelRequested {
 // The result of the agent's checks of its own replica, when it has changed. A member can serve on
 // the connections that it has and yet be unable to carry the cluster through a restart of another.
 struct HealthChecked {
-    std::string problem;  // empty: there is none
+    std::string problem;         // empty: there is none
+    bool storage_fails = false;  // etcd's files are gone, or its disk takes no writes or hangs
     bool operator==(const HealthChecked&) const = default;
 };
 // The former data on this replica's volume, newest first. Posted when next_deletion()

@@ -126,6 +126,7 @@ struct SpaceFacts {
     Bytes largest_file;  // of the members that answered last
     // The revision at which the last compaction was refused for its recreated keys; 0: it was not.
     Revision unsafe_revision;
+    bool own_etcd_defragments = false;  // it was started to do that, and has not answered yet
     bool operator==(const SpaceFacts&) const = default;
 };
 
@@ -250,6 +251,7 @@ struct Facts {
     bool repair_has_ended = false;  // RepairMembers was done or refused since the last examination
     std::optional<SyncsTimed> syncs;
     std::optional<PrepareGeneration> prepared_generation;  // the last one that was done
+    std::optional<Instant> storage_fails_since;            // HealthChecked::storage_fails
     bool operator==(const Facts&) const = default;
 };
 
@@ -470,6 +472,7 @@ enum class TuningPhase : std::uint8_t { idle, preparing };
 struct TuningState {
     TuningPhase phase = TuningPhase::idle;
     Instant retry_at;
+    Instant handed_over_at;  // the last time, because of a storage that fails
     bool operator==(const TuningState&) const = default;
 };
 

@@ -47,6 +47,16 @@ bool another_is_wasteful(const Facts& facts) {
     });
 }
 
+// What a compaction cannot free, as far as is known: what the last one left, or the live data. A
+// compaction that frees nothing is not harmless: it can grow the file past the quota
+// (docs/etcd-facts.md#full-database). Live data beyond the pages in use was measured too long ago.
+std::optional<Bytes> size_that_stays(const Facts& facts, const MemberStatus& own) {
+    std::optional<Bytes> stays;
+    if (facts.space.floor) stays = facts.space.floor->size;
+    if (own.storage->live <= own.db_size_in_use) stays = std::max(stays, own.storage->live);
+    return stays;
+}
+
 // In bytes a day; 0: it has not grown.
 std::uint64_t daily_growth(const SizeSample& from, const SizeSample& to) {
     if (to.size <= from.size) return 0;
@@ -108,9 +118,9 @@ std::optional<Revision> revision_to_compact(const Facts& facts) {
     const auto percent = static_cast<std::int64_t>(std::min(expected, quota) /
                                                    std::max<std::uint64_t>(1, quota / 100));
     if (percent < compacts_from) return std::nullopt;
-    if (const auto& floor = facts.space.floor) {
-        const std::uint64_t room = quota - std::min(quota, floor->size.value);
-        if (expected <= floor->size.value + room / 4) return std::nullopt;
+    if (const auto floor = size_that_stays(facts, own)) {
+        const std::uint64_t room = quota - std::min(quota, floor->value);
+        if (expected <= floor->value + room / 4) return std::nullopt;
     }
     // The newest revision stays, because equal members give different hashes of the revision of a
     // compaction (docs/etcd-facts.md#content-hashes).
@@ -148,7 +158,7 @@ bool defragmentation_is_due(const State& state) {
 
 // Without the turn the agent was away for long, and the cluster may be waiting for this member.
 bool start_defragments(const Facts& facts) {
-    return facts.space.defragments_at_start && facts.record->turn == facts.settings.self &&
+    return facts.space.defragments_at_start && has_own_turn(facts) &&
            !defragmenting_flag_for(facts.settings.etcd_version).empty();
 }
 

@@ -27,8 +27,8 @@ Compactor compactor_of(const Facts& facts);
 //
 // Compaction begins at 60 % of the quota, counting the writes of the next two probe periods. It
 // drops the oldest quarter of the revisions then, more as the database gets fuller, and all at
-// 90 %. Where live data keeps the size high, a quarter of the remaining room is used up between two
-// compactions. Below 85 % it drops no change that the continuous backup has yet to read.
+// 90 %. Where live data keeps the size high, a quarter of the remaining room is used up before
+// each compaction. Below 85 % it drops no change that the continuous backup has yet to read.
 //
 // Where kube-apiserver or etcd should compact, it begins at 80 %, with a third of the revisions.
 std::optional<Revision> revision_to_compact(const Facts& facts);

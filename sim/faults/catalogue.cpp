@@ -163,6 +163,8 @@ constexpr FaultKind kinds[] = {
     {backup_away,    "backup away",   network, transient,     Shape::none,           lasting, 0, 0},
     // A partition whose links recover one at a time, in its second half.
     {staggered,      "staggered",     network, transient,     Shape::groups,         lasting, 0, 0},
+    // As "unhealthy", but it is the agent's check of etcd's files that fails. etcd runs on.
+    {bad_storage,    "bad storage",   disk,    transient,     Shape::replica,        lasting, 0, 0},
 };
 // clang-format on
 

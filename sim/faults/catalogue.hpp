@@ -142,6 +142,7 @@ enum class Fault : std::uint8_t {
     update_by_hand,
     backup_away,
     staggered,
+    bad_storage,
     count_,
 };
 inline constexpr auto faults_count = static_cast<std::size_t>(Fault::count_);

@@ -336,6 +336,7 @@ bool Episodes::apply_now(const Episode& episode) {
         case Fault::churn:
         case Fault::backup_away:
         case Fault::staggered:
+        case Fault::bad_storage:
         case Fault::count_:
             break;
     }
@@ -492,7 +493,10 @@ void Episodes::refresh() {
         if (held[o] != world_.pods[o].held) world_.hold(o, held[o]);
         world_.cluster.slow_start(o, slow[o]);
         world_.watch_lag[o] = late[o];
-        world_.agents[o]->report_health(!is_active(Fault::unhealthy, o));
+        world_.agents[o]->report_health(
+            is_active(Fault::bad_storage, o) ? HealthChecked{"etcd's data is gone", true}
+            : is_active(Fault::unhealthy, o) ? HealthChecked{"etcd takes no new connections"}
+                                             : HealthChecked{});
     }
     agent_still_ = agent_still;
     etcd_still_ = etcd_still;

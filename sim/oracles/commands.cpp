@@ -218,7 +218,7 @@ void Oracles::rebuilding(std::uint8_t o, const RebuildEtcd& how) {
 }
 
 // S13: the leader is defragmented last.
-void Oracles::defragmenting(std::uint8_t o) {
+void Oracles::defragmenting(std::uint8_t agent, std::uint8_t o) {
     ++findings_.counts.defragmented;
     defragmented_at_[o] = world_.kernel.now;
     if (world_.cluster.able_leader() != o) return;
@@ -231,7 +231,7 @@ void Oracles::defragmenting(std::uint8_t o) {
             continue;
         // Members that are away delay the defragmentation of others, perhaps by minutes.
         const bool is_due = done == Instant{} || done + minutes(10) < world_.kernel.now;
-        if (is_due && !excused(Excuse::silent_member, "S13", !p.answers()))
+        if (is_due && !excused(Excuse::silent_member, "S13", !answers_agent(agent, view.ordinal)))
             report("S13", "the leader is defragmented before " + name(Ordinal{view.ordinal}));
     }
 }

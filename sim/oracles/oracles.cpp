@@ -138,15 +138,25 @@ void Oracles::removal_asked(std::uint8_t leader, MemberId target) {
         report("S2", "a voter is removed while the cluster has a learner");
 }
 
+void Oracles::probe_failed(std::uint8_t agent, std::uint8_t o) {
+    probe_failed_at_[agent][o] = world_.kernel.now;
+}
+
+// To an agent, a member that it cannot connect to, or that has only just returned, is down.
+bool Oracles::answers_agent(std::uint8_t agent, std::uint8_t o) const {
+    return world_.cluster.process(o).answers() &&
+           probe_failed_at_[agent][o] + unknowable < world_.kernel.now;
+}
+
 // S13, for members: a removed one that does not know of its removal takes no space of the cluster.
-void Oracles::disarming_nospace() {
+void Oracles::disarming_nospace(std::uint8_t agent) {
     ++findings_.counts.disarms;
     const auto leader = world_.cluster.able_leader();
     if (!leader) return;
     for (const View& view : world_.cluster.process(*leader).conf) {
         const EtcdData* data = world_.cluster.data(view.ordinal);
         if (data == nullptr || data->file_mib * 5 <= world_.config.quota_mib * 4) continue;
-        if (!excused(Excuse::silent_member, "S13", !world_.cluster.process(view.ordinal).answers()))
+        if (!excused(Excuse::silent_member, "S13", !answers_agent(agent, view.ordinal)))
             report("S13", "NOSPACE is disarmed while " + name(view.ordinal) + " holds " +
                               std::to_string(data->file_mib) + " MiB");
     }

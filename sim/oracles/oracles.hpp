@@ -82,8 +82,9 @@ class Oracles : private PartOfWorld {
     void journal_lost(std::uint8_t o) { last_command_[o] = {}; }  // its numbers may be used again
     // A command restarts this member, while the other has not served since its own restart.
     void restarting_beside(std::uint8_t o, std::uint8_t other);
-    void defragmenting(std::uint8_t o);
-    void disarming_nospace();
+    void defragmenting(std::uint8_t agent, std::uint8_t o);
+    void disarming_nospace(std::uint8_t agent);
+    void probe_failed(std::uint8_t agent, std::uint8_t o);
     void refold(Journal& journal, std::size_t kept);
     void record_changed();     // by a fault: the record is lost, or an older one
     void record_taken_back();  // by a person, in the host's store
@@ -125,6 +126,7 @@ class Oracles : private PartOfWorld {
     std::uint64_t writes_acknowledged() const { return findings_.counts.acknowledged; }
 
   private:
+    bool answers_agent(std::uint8_t agent, std::uint8_t o) const;
     struct Ran {
         LogPosition reached;
         std::uint64_t term = 0;
@@ -272,6 +274,7 @@ class Oracles : private PartOfWorld {
     std::array<Instant, Network::size> store_cut_at_{};
     std::array<bool, Network::size> silent_at_founding_{};  // of a second cluster, by its agent
     std::array<Instant, Network::size> defragmented_at_{};
+    std::array<std::array<Instant, Network::size>, Network::size> probe_failed_at_{};  // by agent
 };
 
 }  // namespace quorate::sim

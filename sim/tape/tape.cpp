@@ -51,6 +51,7 @@ class Writer {
           url_draws_(options.seed + (1ULL << 58)),
           backup_draws_(options.seed + (1ULL << 57)),
           link_draws_(options.seed + (1ULL << 56)),
+          storage_draws_(options.seed + (1ULL << 55)),
           wanted_(tape.replicas) {
         for (std::size_t i = 0; i < faults_count; ++i) {
             const auto fault = static_cast<Fault>(i);
@@ -79,6 +80,7 @@ class Writer {
         urls_change_ = lives_with(Fault::update_by_hand, url_draws_, 3) && !tape.adopts;
         backup_goes_away_ = lives_with(Fault::backup_away, backup_draws_, 40) && tape.backs_up;
         links_stagger_ = lives_with(Fault::staggered, link_draws_, 3);
+        storage_fails_ = lives_with(Fault::bad_storage, storage_draws_, 5);
         pods_wait_for_links_ =
             options.faults.empty() || std::ranges::count(options.faults, Fault::replace_pod) > 0;
         if (lives_with(Fault::churn, database_draws_, options.grows ? 100 : 20))
@@ -119,6 +121,11 @@ class Writer {
             tape_.episodes.push_back({.fault = Fault::backup_away,
                                       .at = backup_draws_.between(begin, end),
                                       .lasts = backup_draws_.between(seconds(2), seconds(60))});
+        for (std::uint8_t o = 0; storage_fails_ && o < tape_.replicas; ++o)
+            tape_.episodes.push_back({.fault = Fault::bad_storage,
+                                      .one = o,
+                                      .at = storage_draws_.between(begin, end),
+                                      .lasts = storage_draws_.between(seconds(2), seconds(30))});
         if (links_stagger_) add_staggered_partition(begin);
         std::stable_sort(tape_.episodes.begin(), tape_.episodes.end(),
                          [](const Episode& a, const Episode& b) { return a.at < b.at; });
@@ -332,6 +339,7 @@ class Writer {
     Draws url_draws_;
     Draws backup_draws_;
     Draws link_draws_;
+    Draws storage_draws_;
     std::vector<Fault> database_faults_;
     std::uint64_t wanted_;
     std::array<std::uint64_t, faults_count> weights_{};
@@ -342,6 +350,7 @@ class Writer {
     bool urls_change_ = false;      // in this life a person changes the peer URLs
     bool backup_goes_away_ = false;
     bool links_stagger_ = false;
+    bool storage_fails_ = false;
     bool pods_wait_for_links_ = false;
     bool has_power_cut_ = false;
     bool all_go_back_ = false;

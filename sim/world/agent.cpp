@@ -121,7 +121,7 @@ void Agent::start() {
     if (world_.cluster.process(self_).life != Life::down)
         started.running = RunningEtcd{static_cast<std::int32_t>(life_ * 100), volume.identity};
     post(std::move(started));
-    if (!is_healthy_ || flaw_ == GenerationFlaw::refuses_writes) post_health();
+    if (health_ != HealthChecked{} || flaw_ == GenerationFlaw::refuses_writes) post_health();
     Happening next;
     next.target = self_;
     next.guard = life_;
@@ -381,6 +381,7 @@ void Agent::probe() {
         if (status.serves && needs_password())
             status.serves = status.refuses_agents = !world_.config.auth_hides_service();
         if (status.serves) world_.cluster.read_through(o);
+        if (!status.answers) world_.oracles.probe_failed(self_, o);
         if (!status.answers && o != self_) status.unresolved = !world_.names.answers(self_, o);
         if (!status.answers && o != self_ && !world_.has_host())
             status.machine_is_away = !world_.agents[o]->alive() || !world_.network.linked(self_, o);

@@ -108,8 +108,8 @@ class Agent final : private PartOfWorld,
     // False: no command with this number is on its way to another place.
     bool lose(std::uint64_t number, LostOn way);
     void ask_to_stop(StopUrgency urgency);
-    void report_health(bool is_healthy);  // when it has changed
-    void store_changed();                 // its watch reports the change a little later
+    void report_health(const HealthChecked& health);  // when it has changed
+    void store_changed();                             // its watch reports the change a little later
     // Ends its watch, so that it lists anew; false: it has none.
     bool drop_watch();
     // Connects it to this API server at once; false: it has no watch, or is connected there
@@ -249,7 +249,7 @@ class Agent final : private PartOfWorld,
     Version etcd_;            // the release that this life found installed
     OperationId generation_;  // that this life has started with
     GenerationFlaw flaw_ = GenerationFlaw::none;
-    bool is_healthy_ = true;
+    HealthChecked health_;
     bool kept_from_starting_ = false;
     VolumeJournal journal_;
     OwnEngine engine_;

@@ -463,7 +463,7 @@ struct Agent::Execute {
         if (!world.network.connects(agent.self_, o))
             return refuse(Refusal::not_reachable, "connection refused");
         if (agent.needs_password()) return refuse(Refusal::not_possible, "permission denied");
-        world.oracles.defragmenting(o);
+        world.oracles.defragmenting(agent.self_, o);
         if (!world.cluster.defragment(o))
             return refuse(Refusal::not_reachable, "connection refused");
         agent.posted_[o].status.reset();  // its size has changed
@@ -475,7 +475,7 @@ struct Agent::Execute {
                [&](std::uint8_t via, std::uint64_t uid) -> std::optional<Refused> {
                    const std::vector<MemberId> ids = world.cluster.process(via).short_of;
                    if (ids.empty()) return Refused{Refusal::precondition, "there is no alarm"};
-                   world.oracles.disarming_nospace();
+                   world.oracles.disarming_nospace(agent.self_);
                    for (std::size_t i = 0; i < ids.size(); ++i)
                        if (!world.cluster.alarm(via, EntryKind::room, ids[i],
                                                 i + 1 == ids.size() ? uid : 0))

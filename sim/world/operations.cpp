@@ -110,13 +110,13 @@ bool Agent::load_generation() {
     return flaw_ != GenerationFlaw::agent_crashes;
 }
 
-void Agent::report_health(bool is_healthy) {
-    if (std::exchange(is_healthy_, is_healthy) != is_healthy) post_health();
+void Agent::report_health(const HealthChecked& health) {
+    if (std::exchange(health_, health) != health) post_health();
 }
 
 void Agent::post_health() {
     if (flaw_ == GenerationFlaw::refuses_writes) return post(HealthChecked{"etcd refuses writes"});
-    post(HealthChecked{is_healthy_ ? "" : "etcd takes no new connections"});
+    post(health_);
 }
 
 // A median shows a slow disk after half a minute. Until then no rule uses a measurement, so a life

@@ -77,6 +77,23 @@ TEST_F(Space, ADatabaseFullOfOldRevisionsGetsRoomAgain) {
     EXPECT_EQ(cluster().member_ids(3), ids);
 }
 
+TEST_F(Space, AFullDatabaseGetsRoomWhileAMemberStaysAway) {
+    Cluster::Options options = small_quota();
+    options.set.emplace_back("unresponsive_after=1h");
+    form(options);
+    const std::vector<pid_t> suspended = cluster().suspend({2});
+    const auto client = cluster().client(0);
+    cluster().put("a leader is elected", "");
+    fill([](int) { return "the same"; });
+    cluster().await("a write", [&] {
+        return std::holds_alternative<Revision>(client->put("room", "", seconds(5)));
+    });
+    for (const pid_t pid : suspended)
+        ::kill(pid, SIGCONT);
+    cluster().await_steady(3);
+    EXPECT_TRUE(writer().goes_on());
+}
+
 TEST_F(Space, ADatabaseFullOfWhatIsWantedParksUntilKeysAreDeleted) {
     form(small_quota());
     const nlohmann::json parked = fill_until_parked();

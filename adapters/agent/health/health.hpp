@@ -37,6 +37,7 @@ class Health {
     void check_anew() { ++round_; }
 
     std::vector<Finding> problems(const State& state) const;
+    bool storage_fails() const { return run_.storage.has_value(); }
     // Why the absence of problems proves nothing for now; empty: it does.
     std::string doubt(const State& state) const;
 

@@ -131,9 +131,9 @@ void ReplicaHealth::post_sync_time() {
 void ReplicaHealth::post_verdict(const State& state) {
     const std::vector<Finding> all = problems(state);
     const Finding* unready = first_unready(all);
-    std::string problem = unready != nullptr ? unready->what : health_.doubt(state);
-    if (std::exchange(posted_problem_, problem) != problem)
-        post_(HealthChecked{std::move(problem)});
+    const HealthChecked verdict{unready != nullptr ? unready->what : health_.doubt(state),
+                                health_.storage_fails()};
+    if (std::exchange(posted_verdict_, verdict) != verdict) post_(verdict);
 }
 
 void ReplicaHealth::clean_up_after(OperationId id) {

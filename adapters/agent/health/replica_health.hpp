@@ -57,7 +57,7 @@ class ReplicaHealth {
     Health health_;
     std::optional<Certificates> certificates_;
     std::optional<Finding> refused_stamp_;
-    std::string posted_problem_;
+    HealthChecked posted_verdict_;
     std::optional<SyncsTimed> posted_syncs_;
     OperationId expected_rollout_;
     OperationId ended_operation_;

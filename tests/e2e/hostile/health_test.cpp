@@ -101,6 +101,15 @@ TEST_F(Health, DeletedDataComesBackFromTheOthers) {
     cluster().await_steady(3);
 }
 
+TEST_F(Health, ALeaderWhoseDataIsDeletedHandsOverWhileItRuns) {
+    form(replicas(3));
+    const int leader = cluster().leader();
+    const pid_t etcd = cluster().etcd_pid(leader);
+    fs::remove(cluster().volume(leader) / "etcd/member/snap/db");
+    cluster().await("another leader", [&] { return cluster().leader() != leader; });
+    EXPECT_EQ(cluster().etcd_pid(leader), etcd);
+}
+
 TEST_F(Health, TheLastCopyOfDeletedDataIsRescuedFromTheRunningEtcd) {
     form(replicas(1));
     writer().stop();

@@ -196,6 +196,15 @@ TEST_F(ProblemsInARollout, ARestartThatTakesTooLongIsAProblem) {
     EXPECT_THAT(printed(), HasSubstr("etcd is running but does not answer"));
 }
 
+TEST_F(Problems, APlannedDefragmentationIsWorkWhileItsReplicaHasTheTurn) {
+    Facts& facts = agents[1].facts;
+    facts.space.own_etcd_defragments = true;
+    facts.probes[Ordinal{1}].status = {};
+    EXPECT_THAT(printed(), HasSubstr("etcd is running but does not answer"));
+    facts.record->turn = Ordinal{1};
+    EXPECT_THAT(printed(), HasSubstr("etcd defragments its database as planned"));
+}
+
 TEST_F(Problems, EveryCauseToParkIsPrinted) {
     for (const test::ParkedCase& one : test::parked_cases) {
         agents = {one.state()};

@@ -121,6 +121,17 @@ TEST(Compaction, ThatFreedNothingIsNotRepeatedUntilTheDatabaseGrows) {
     EXPECT_TRUE(revision_to_compact(state.facts));
 }
 
+TEST(Compaction, WaitsWhileNearlyAllIsLiveData) {
+    const auto with_live = [](std::uint64_t in_use, std::uint64_t live) {
+        State state = using_mib(in_use);
+        own(state).storage->live = mib(live);
+        return revision_to_compact(state.facts);
+    };
+    EXPECT_FALSE(with_live(84, 80));
+    EXPECT_TRUE(with_live(86, 80));
+    EXPECT_TRUE(with_live(70, 80)) << "keys were deleted since the measurement";
+}
+
 TEST(Compaction, ThatFailedIsRepeatedAfterAWait) {
     State state = using_mib(70);
     state.space = turn_space(state)->next;

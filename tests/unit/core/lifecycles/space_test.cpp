@@ -131,6 +131,16 @@ TEST(Space, NothingIsDoneInAnUnsettledCluster) {
         }
 }
 
+TEST(Space, AMemberThatStaysAwayIsLeftOut) {
+    const auto after = [](Span silence) {
+        State state = full(wanting);
+        silent(state, 1, silence);
+        return moved(turn_space(state));
+    };
+    EXPECT_EQ("none", after(seconds(29)));
+    EXPECT_EQ("B02 Compact -> compacting", after(seconds(30)));
+}
+
 TEST(Space, MembersAreDefragmentedOneAfterTheOtherTheLeaderLast) {
     State state = full(defragmenting);
     for (const std::uint32_t next : {1U, 2U, 0U}) {

@@ -65,6 +65,30 @@ TEST(Tuning, TheLeaderHandsOverAtMostOnceAMinute) {
     EXPECT_EQ("none", decided(turn_tuning(state)));
 }
 
+State with_failed_storage(std::uint32_t self = 0) {
+    State state = test::state(self);
+    state.facts.storage_fails_since = state.now;
+    return state;
+}
+
+TEST(Tuning, ALeaderHandsOverOnceForEachFailureOfItsStorage) {
+    State state = with_failed_storage();
+    ASSERT_EQ("I05 HandOver", decided(turn_tuning(state)));
+    state.tuning = turn_tuning(state)->next;
+    state.now = state.now + seconds(1);
+    EXPECT_EQ("none", decided(turn_tuning(state)));
+    state.facts.storage_fails_since = state.now;
+    EXPECT_EQ("I05 HandOver", decided(turn_tuning(state)));
+}
+
+TEST(Tuning, AFailedStorageMovesNoLeadershipOfAnotherMemberOrToASilentOne) {
+    EXPECT_EQ("none", decided(turn_tuning(with_failed_storage(1))));
+    State alone = with_failed_storage();
+    silent(alone, 1, seconds(1));
+    silent(alone, 2, seconds(1));
+    EXPECT_EQ("none", decided(turn_tuning(alone)));
+}
+
 TEST(Tuning, NothingChangesWhileAMemberIsSilent) {
     State state = beside_disks_of(milliseconds(200));
     silent(state, 2, seconds(1));
