@@ -8,6 +8,7 @@ import http.client
 import json
 import os
 import re
+import select
 import shutil
 import signal
 import ssl
@@ -169,8 +170,11 @@ class Cluster:
         """Returns the id of its member. The files are deleted by settle(), outside of any measurement."""
         member, (etcd,) = int(self.status(k)["header"]["member_id"]), self.processes(k)[0]
         os.rename(self.data_of(k), f"{self.dir}/lost")
+        # A killed process leaves its namespace with its first thread, but keeps its ports until the last has ended.
+        ended = os.pidfd_open(etcd)
         os.kill(etcd, signal.SIGKILL)
-        until("the end of etcd", lambda: etcd not in self.processes(k)[0], 0.002)
+        select.select([ended], [], [])
+        os.close(ended)
         return member
 
     def settle(self):
