@@ -25,6 +25,8 @@ class CrashLoop {
         last_ = at;
     }
 
+    void forget() { crashes_ = 0; }
+
     // How long etcd must run to count as stable.
     Span proof() const {
         return std::min(std::max(std::max(gap_, gap_before_) * 2, proof_min_), gap_max);

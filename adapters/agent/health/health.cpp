@@ -98,6 +98,11 @@ void Health::tick(const State& state, pid_t etcd) {
     }
 }
 
+void Health::follow(const State& state) {
+    // The data on which etcd crashed is gone. A lack of memory stays.
+    if (state.replica.phase == ReplicaPhase::awaiting_admission && !last_oom_) crashes_.forget();
+}
+
 Bytes Health::allowed_memory() const {
     const auto limit = memory_.limit();
     return limit ? limit->allowed : Bytes{};

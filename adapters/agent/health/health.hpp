@@ -27,6 +27,8 @@ class Health {
 
     // Call it every second.
     void tick(const State& state, pid_t etcd);
+    // Call it after each decision of the core.
+    void follow(const State& state);
     // Call it before the core gets the exit. Adds the cause if the kernel knows it.
     void etcd_exited(const State& state, ChildExit& exit);
     // Call it with the outcome of each StartEtcd. A process that cannot be spawned never exits.

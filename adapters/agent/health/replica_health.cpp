@@ -107,6 +107,7 @@ void ReplicaHealth::expect(const State& state, const Operation& operation) {
 }
 
 void ReplicaHealth::follow(const State& state) {
+    health_.follow(state);
     const auto& record = state.facts.record;
     if (record && record->operation && has_ended(*record->operation))
         clean_up_after(record->operation->id);

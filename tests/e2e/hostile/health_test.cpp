@@ -140,6 +140,27 @@ TEST_F(Health, AnEtcdThatIsKilledAgainAndAgainIsNotReadyInBetween) {
     EXPECT_TRUE(problem(0, "signal 9").is_null());
 }
 
+TEST_F(Health, ANewMemberDoesNotWaitForTheCrashesOfTheFormerOne) {
+    form(replicas(3));
+    const std::string id = cluster().member_id(1);
+    const auto kill_etcd = [&] {
+        if (const pid_t etcd = cluster().etcd_pid(1); etcd != 0) ::kill(etcd, SIGKILL);
+    };
+    const auto serves = [&] { return cluster().client(1)->status(seconds(1)).serves; };
+    cluster().await("a member that serves in a crash loop", [&] {
+        if (!serves()) return false;
+        if (!problem(1, " crashes in ").is_null()) return true;
+        kill_etcd();
+        return false;
+    });
+    fs::remove(cluster().volume(1) / "etcd/member/snap/db");
+    for (const auto& log : fs::directory_iterator(cluster().volume(1) / "etcd/member/wal"))
+        fs::remove(log);
+    kill_etcd();
+    cluster().await_replaced(1, id);
+    EXPECT_EQ(problem(1, " crashes in "), nullptr);
+}
+
 TEST_F(Health, AServerStartsWithoutTheKeyOfItsCaAndGetsItBack) {
     form(replicas(1));
     const fs::path key = cluster().layout().pki() / "ca.key";
