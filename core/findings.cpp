@@ -14,6 +14,7 @@
 #include "core/rules/operations.hpp"
 #include "core/rules/quorum.hpp"
 #include "core/rules/readiness.hpp"
+#include "core/rules/space.hpp"
 
 namespace quorate {
 namespace {
@@ -55,6 +56,12 @@ std::optional<Finding> of_planned_restart(const State& state, Ordinal replica) {
                 "waits for the member to serve again");
 }
 
+// Only the agent that makes room knows which member it has asked to defragment.
+std::string with_likely_cause(const Facts& facts, std::string silence) {
+    if (space_is_short(facts)) silence += "; the database is full, so it may be defragmenting";
+    return silence;
+}
+
 // The step that makes etcd's data usable as it is; empty: none does.
 std::string step_to_mend(const Facts& facts) {
     if (!facts.disk || facts.disk->shape != DiskShape::whole) return {};
@@ -77,7 +84,11 @@ Finding of_parked(const State& state, const Parked& why) {
     Finding found{Topic::parked, why.replica, {}, why.reason, waits_for_a_person, why.next_step};
     if (why.replica) found.since = quiet_since(state.facts, *why.replica);
     if (why.by == ParkedBy::content) found.since = state.alarm.since;
-    if (why.by == ParkedBy::space) found.since = state.space.since;
+    if (why.by == ParkedBy::space) {
+        found.since = state.space.since;
+        if (running_rollout(state.facts) != nullptr)
+            found.doing = "restarts the members, and makes room if they get a larger quota";
+    }
     if (why.next_step.advice == quorum_is_needed_step) {
         found.topic = Topic::unusable;
         if (std::string step = step_to_mend(state.facts); !step.empty()) found.next_step = {step};
@@ -206,7 +217,8 @@ std::optional<Finding> of_own_etcd(const State& state) {
         return work(self, quiet_since(facts, self), "etcd defragments its database as planned",
                     "waits for the member to serve again");
     if (!own.answers) {
-        Finding found = trouble("etcd is running but does not answer", "waits for etcd to answer");
+        Finding found = trouble(with_likely_cause(facts, "etcd is running but does not answer"),
+                                "waits for etcd to answer");
         // An etcd that starts answers only once it has found a quorum.
         if (!some_member_serves(facts)) found.topic = Topic::member;
         return found;
@@ -316,16 +328,17 @@ std::optional<Finding> of_member(const State& state, MemberId id, const MemberSt
                        "its name does not resolve",
                        "does not replace the member while DNS fails",
                        {"fix DNS"}};
-    return Finding{Topic::member,
-                   replica,
-                   member.since,
-                   "its member is not serving, as seen from " + named({facts.settings.self}),
-                   keeps_its_vote(state, member)
-                       ? "keeps the member, since its removal would make the cluster no safer"
-                       : "replaces the member after " +
-                             to_string(silence_limit(facts, replica).us / 1'000'000) +
-                             " s of downtime",
-                   {"wait, or look for the cause in etcd's log", log_of(replica)}};
+    return Finding{
+        Topic::member,
+        replica,
+        member.since,
+        with_likely_cause(
+            facts, "its member is not serving, as seen from " + named({facts.settings.self})),
+        keeps_its_vote(state, member)
+            ? "keeps the member, since its removal would make the cluster no safer"
+            : "replaces the member after " +
+                  to_string(silence_limit(facts, replica).us / 1'000'000) + " s of downtime",
+        {"wait, or look for the cause in etcd's log", log_of(replica)}};
 }
 
 std::optional<Finding> of_space(const State& state) {
@@ -526,6 +539,10 @@ Diagnosis diagnose(const State& state) {
     // Then every etcd is stopped on purpose.
     if (restore_holds_etcd(facts) || (facts.desired && facts.desired->is_paused()))
         return diagnosis;
+    if (only_member_is_being_defragmented(state)) {
+        add(of_space(state));
+        return diagnosis;
+    }
     if (!is_parked) add(of_own_replica(state));
     add(of_cluster(state));
     add(of_adoption(facts));

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/rules/content.hpp"
 #include "core/rules/readiness.hpp"
 #include "core/rules/record_edits.hpp"
 
@@ -29,7 +30,8 @@ std::vector<Parked> parked_causes(const State& state) {
     if (state.restore.phase == RestorePhase::parked)
         causes.push_back(
             {ParkedBy::operation, std::nullopt, state.restore.reason, state.restore.next_step});
-    if (state.alarm.phase == AlarmPhase::parked)
+    // While no member answers, an alarm may or may not stand, and no step for it can be taken.
+    if (state.alarm.phase == AlarmPhase::parked && content_is_doubted(facts))
         causes.push_back(
             {ParkedBy::content, std::nullopt, state.alarm.reason, state.alarm.next_step});
     if (state.replica.phase == ReplicaPhase::parked)

@@ -99,6 +99,7 @@ constexpr Rule<AlarmState> rules[] = {
     {wait, disarming, alarms_are_unknown},
     {K05,  disarming, doubt_is_gone,         begin,  clear,     "the alarm is disarmed"},
     {K06,  disarming, disarming_had_time,    begin,  raised,    "the alarm is still active; compares the members again"},
+    {wait, parked,    alarms_are_unknown},
     {K07,  parked,    doubt_is_gone,         begin,  clear,     "no member's content is suspect any more"},
     {wait, parked,    migration_has_closed_it},
     {K08,  parked,    members_can_be_judged, begin,  raised,    "the members' content can be checked again"}

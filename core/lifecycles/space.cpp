@@ -41,7 +41,11 @@ std::optional<Ordinal> next_to_defragment(const State& state) {
 }
 
 bool space_runs_out(const State& state) { return space_is_short(state.facts); }
-bool alarm_is_gone(const State& state) { return !space_is_short(state.facts); }
+// A member reports no alarm while it is defragmented. If that ended the work in a cluster of one,
+// the member's next answer would begin it again, and the alarm would never be disarmed.
+bool alarm_is_gone(const State& state) {
+    return !space_is_short(state.facts) && !only_member_is_being_defragmented(state);
+}
 bool lease_is_gone(const State& state) { return state.lease.phase != LeasePhase::holding; }
 
 Revision revision_asked_for(const SpaceState& space) {
@@ -235,16 +239,16 @@ constexpr Rule<SpaceState> rules[] = {
     {B21,  enough,        earlier_revision_may_be_safe, compact_earlier,  enough,        "a compaction at this revision could lose keys that it deleted and put again; compacts one revision earlier"},
     {wait, enough,        search_has_just_failed},
     {B20,  enough,        history_threatens,            compact_oldest,   enough,        "the database nears its quota, and no client compacts enough; compacts the oldest history"},
-    {B11,  wanting,       alarm_is_gone,                begin,            enough,        "the alarm has cleared"},
+    {B11,  wanting,       alarm_is_gone,                begin,            enough,        "no member reports the alarm any more"},
     {B02,  wanting,       may_compact,                  compact,          compacting,    "compacts the history; the first pass keeps the newest revisions"},
-    {B12,  compacting,    alarm_is_gone,                begin,            enough,        "the alarm has cleared"},
+    {B12,  compacting,    alarm_is_gone,                begin,            enough,        "no member reports the alarm any more"},
     {B16,  compacting,    lease_is_gone,                begin,            wanting,       "the membership lease was lost; its next holder starts over"},
     {wait, compacting,    compaction_is_under_way},
     {B04,  compacting,    is_compacted,                 count_compaction, defragmenting, "compaction finished; defragments the members one by one, the leader last"},
     {B22,  compacting,    earlier_revision_may_be_safe, compact_earlier,  compacting,    "a compaction at this revision could lose keys that it deleted and put again; compacts one revision earlier"},
     {B23,  compacting,    revision_is_unsafe,           count_compaction, defragmenting, "no revision nearby can be compacted safely; defragments without a compaction"},
     {B03,  compacting,    may_compact,                  compact,          compacting,    "the compaction failed or its response was lost; compacts again"},
-    {B13,  defragmenting, alarm_is_gone,                begin,            enough,        "the alarm has cleared"},
+    {B13,  defragmenting, alarm_is_gone,                begin,            enough,        "no member reports the alarm any more"},
     {B17,  defragmenting, lease_is_gone,                begin,            wanting,       "the membership lease was lost; its next holder starts over"},
     {wait, defragmenting, member_is_being_defragmented},
     {wait, defragmenting, cluster_is_unsettled},
@@ -254,13 +258,13 @@ constexpr Rule<SpaceState> rules[] = {
     {B07,  defragmenting, may_compact_more,             go_on,            wanting,       "there is not enough free space yet; compacts up to the current revision"},
     {B24,  defragmenting, revision_is_unsafe,           park_for_history, parked,        "the history cannot be compacted safely; a key must be deleted manually"},
     {B08,  defragmenting, nothing_helps,                park,             parked,        "live data fills the quota; keys must be deleted manually"},
-    {B14,  disarming,     alarm_is_gone,                begin,            enough,        "the alarm is disarmed"},
+    {B14,  disarming,     alarm_is_gone,                begin,            enough,        "no member reports the alarm any more"},
     {B18,  disarming,     lease_is_gone,                begin,            wanting,       "the membership lease was lost; its next holder starts over"},
     {wait, disarming,     disarming_is_under_way},
     {wait, disarming,     cluster_is_unsettled},
     {B19,  disarming,     files_are_full_again,         begin,            wanting,       "a database file grew too large before the alarm cleared; starts over"},
     {B09,  disarming,     answers_are_new,              disarm,           disarming,     "the alarm is still active; disarms it again"},
-    {B15,  parked,        alarm_is_gone,                begin,            enough,        "the alarm has cleared"},
+    {B15,  parked,        alarm_is_gone,                begin,            enough,        "no member reports the alarm any more"},
     {B10,  parked,        keys_were_deleted,            begin,            wanting,       "keys were deleted; compacts and defragments again"}
 };
 // clang-format on

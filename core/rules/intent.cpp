@@ -360,7 +360,7 @@ bool quorum_is_lost(const State& state) {
     if (facts.record->stage == RecordStage::forming && founders_suffice(facts) &&
         !only_founder_waits && !volume_saw_it_form(facts) && !facts.record->is_from_copy)
         return false;
-    if (!facts.none_serves_since) return false;
+    if (!facts.none_serves_since || only_member_is_being_defragmented(state)) return false;
     const Policy& policy = facts.settings.policy;
     // After two probe periods, every member has been asked since this agent started.
     const Span wait = majority_is_known_lost(facts)

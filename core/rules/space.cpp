@@ -98,6 +98,16 @@ bool space_is_work(const State& state) {
     return false;
 }
 
+bool only_member_is_being_defragmented(const State& state) {
+    const Facts& facts = state.facts;
+    if (state.space.phase != SpacePhase::defragmenting || !facts.etcd_running ||
+        some_member_serves(facts) || !facts.list || facts.list->members.size() != 1)
+        return false;
+    const Instant* ended = state.space.defragmented.find(facts.settings.self);
+    return in_flight<Defragment>(state) ||
+           (ended != nullptr && state.now < *ended + facts.settings.policy.command_deadline);
+}
+
 Compactor compactor_of(const Facts& facts) {
     if (facts.settings.etcd_compacts) return Compactor::etcd;
     const MemberStatus* own = own_serving_member(facts);
@@ -169,6 +179,7 @@ std::optional<SpaceForecast> space_forecast(const State& state) {
     if (own == nullptr || own->alarm_nospace || !own->storage->live || kept.size() < live_sizes_max)
         return std::nullopt;
     const Bytes live = *own->storage->live;
+    if (live > own->db_size_in_use) return std::nullopt;  // measured before keys were deleted
     // The newest sample may be a moment old, which is too short for a rate.
     const std::uint64_t per_day =
         std::min(daily_growth(kept[0], kept[1]), daily_growth(kept[1], {state.now, live}));

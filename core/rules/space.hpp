@@ -19,6 +19,10 @@ bool pages_have_room(const Facts& facts);
 // There is too little space, and this agent can make room: it runs beside the leader, or has begun.
 bool space_is_work(const State& state);
 
+// The cluster has one member, which does not serve because this agent has it defragmented. It has
+// `command_deadline` after the defragmentation to serve again.
+bool only_member_is_being_defragmented(const State& state);
+
 // What keeps the history of this replica's member from filling the quota.
 enum class Compactor : std::uint8_t { unknown, kube_apiserver, etcd, quorate, none };
 Compactor compactor_of(const Facts& facts);

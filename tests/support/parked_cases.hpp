@@ -26,7 +26,11 @@ struct ParkedCase {
 };
 
 inline const ParkedCase parked_cases[] = {
-    {ParkedBy::content, false, [](State& state) { park(state.alarm); }},
+    {ParkedBy::content, false,
+     [](State& state) {
+         park(state.alarm);
+         state.facts.judged.verdict = HashVerdict::undecided;
+     }},
     {ParkedBy::space, false, [](State& state) { park(state.space); }},
     {ParkedBy::replica, true, [](State& state) { park(state.replica); }},
     {ParkedBy::quorum, false, [](State& state) { park(state.cluster); }},

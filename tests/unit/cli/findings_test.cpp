@@ -205,12 +205,25 @@ TEST_F(Problems, APlannedDefragmentationIsWorkWhileItsReplicaHasTheTurn) {
     EXPECT_THAT(printed(), HasSubstr("etcd defragments its database as planned"));
 }
 
+TEST_F(Problems, ASilentMemberOfAFullDatabaseMayBeDefragmenting) {
+    Facts& facts = agents[1].facts;
+    facts.probes[Ordinal{1}].status = {};
+    facts.probes[Ordinal{0}].status.alarm_nospace = true;
+    EXPECT_THAT(printed(), HasSubstr("so it may be defragmenting"));
+}
+
 TEST_F(Problems, EveryCauseToParkIsPrinted) {
     for (const test::ParkedCase& one : test::parked_cases) {
         agents = {one.state()};
         test::none_serves(agents[0], minutes(1));
         EXPECT_THAT(printed(), EndsWith(parked(agents[0])->next_step.advice + "\n"));
     }
+}
+
+TEST_F(Problems, AnAlarmThatNoMemberCanReportDoesNotHideTheLossOfTheQuorum) {
+    test::park(agents[0].alarm);
+    without_quorum(agents[0], {0});
+    EXPECT_EQ(ParkedBy::quorum, parked(agents[0])->by);
 }
 
 TEST_F(Problems, NoRebuildIsOfferedWhileTheVolumesOfAQuorumAreThere) {

@@ -58,8 +58,10 @@ TEST(Alarm, DoesNotCountAsDisarmedWhileNoMemberAnswers) {
     State state = test::state();
     for (auto& [ordinal, probe] : state.facts.probes)
         probe.status = {};
-    state.alarm.phase = disarming;
-    EXPECT_FALSE(turn_alarm(state));
+    for (const AlarmPhase phase : {raised, disarming, parked}) {
+        state.alarm.phase = phase;
+        EXPECT_FALSE(turn_alarm(state));
+    }
 }
 
 TEST(Alarm, IsDisarmedWhenAllVotersHoldTheSame) {

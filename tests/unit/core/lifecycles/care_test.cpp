@@ -242,6 +242,12 @@ TEST(Forecast, DoesNotTakeOneLargeWriteForATrend) {
     EXPECT_FALSE(space_forecast(live_data_of({20, 60, 60})));
 }
 
+TEST(Forecast, EndsWhenTheDatabaseIsSmallerThanTheLiveDataThatWasMeasured) {
+    State state = live_data_of({10, 20, 30});
+    own(state).db_size_in_use = mib(5);
+    EXPECT_FALSE(space_forecast(state));
+}
+
 TEST(Forecast, DoesNotTakeHistoryForLiveData) {
     State state = live_data_of({1, 1, 1});
     for (const std::uint64_t left_by_compaction : {45, 55, 65, 75})

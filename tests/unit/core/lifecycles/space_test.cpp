@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include "core/rules/intent.hpp"
 #include "core/rules/space.hpp"
 #include "tests/unit/core/world.hpp"
 
@@ -153,6 +154,32 @@ TEST(Space, NoMemberIsDefragmentedWhileAnotherOneIs) {
     State state = full(defragmenting);
     awaited(state, Defragment{Ordinal{2}, Fence{6}});
     EXPECT_EQ("none", moved(turn_space(state)));
+}
+
+// The only member has not answered for an hour.
+State alone_and_silent() {
+    State state = full(defragmenting);
+    state.facts.list = list_of(1);
+    for (const std::uint32_t one : {0U, 1U, 2U})
+        silent(state, one, hours(1));
+    state.facts.none_serves_since = state.now - hours(1);
+    return state;
+}
+
+TEST(Space, TheSilenceOfTheOnlyMemberEndsNothingWhileItIsDefragmented) {
+    State state = alone_and_silent();
+    awaited(state, Defragment{Ordinal{0}, Fence{6}});
+    EXPECT_EQ("none", moved(turn_space(state)));
+    EXPECT_FALSE(quorum_is_lost(state));
+}
+
+TEST(Space, TheOnlyMemberHasALimitedTimeToServeAfterItWasDefragmented) {
+    State state = alone_and_silent();
+    state.space.defragmented[Ordinal{0}] = state.now;
+    EXPECT_EQ("none", moved(turn_space(state)));
+    state.now = state.now + state.facts.settings.policy.command_deadline;
+    EXPECT_EQ("B13 -> enough", moved(turn_space(state)));
+    EXPECT_TRUE(quorum_is_lost(state));
 }
 
 TEST(Space, TheAlarmIsDisarmedWhenEveryFileTakesAtMostFourFifthsOfTheQuota) {
