@@ -13,6 +13,8 @@ namespace {
 constexpr Span poll_period = seconds(1);
 // For one message, a sync on a slow disk, and the answer.
 constexpr Span phase_limit = seconds(2);
+// An answer that takes longer may have been lost, with its connection.
+constexpr Span repeat_after = milliseconds(250);
 // A quorum of the current acceptors may answer before a majority of the next ones.
 constexpr Span next_acceptors_wait = milliseconds(600);
 // Longer than poll_period, and shorter than phase_limit.
@@ -197,6 +199,7 @@ Ready Participant::advance() {
     if (now_ >= poll_at_) {
         poll_at_ = now_ + poll_period;
         ready_.messages.push_back({std::nullopt, own_poll(false)});
+        repeat_unanswered();
     }
     expire_requests();
     if (requests_.empty() && upkeep_is_due())
@@ -205,6 +208,19 @@ Ready Participant::advance() {
     }
     wake_at_ = next_wake();
     return std::exchange(ready_, {});
+}
+
+// With a bare majority, one lost message would otherwise end the round.
+void Participant::repeat_unanswered() {
+    if (!round_ || now_ < round_->ends_at - phase_limit + repeat_after) return;
+    const Round& round = *round_;
+    for (const AcceptorName& name : acceptors_in_reach()) {
+        if (std::ranges::find(round.agreeing, name) != round.agreeing.end()) continue;
+        if (round.proposed)
+            ready_.messages.push_back({name.replica, Accept{*round.proposed}});
+        else
+            ready_.messages.push_back({name.replica, Prepare{round.ballot, round.staying}});
+    }
 }
 
 void Participant::expire_requests() {

@@ -130,6 +130,7 @@ class Participant {
     void learn(const Proposal& chosen);
 
     Ready advance();
+    void repeat_unanswered();
     void expire_requests();
     bool upkeep_is_due() const;
     bool step();

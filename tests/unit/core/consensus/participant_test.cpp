@@ -198,6 +198,22 @@ TEST_F(ThreeAcceptors, TakeTurnsWhenEachMessageWaitsForASlowDisk) {
     EXPECT_GE(std::ranges::min(done), 8) << done[0] << " " << done[1] << " " << done[2];
 }
 
+TEST_F(ThreeAcceptors, FinishARoundWhoseFirstMessagesAreLost) {
+    const RequestId asked = group.submit(0, Read{});
+    const auto lose_messages = [&] {
+        group.pass(milliseconds(10));
+        group.in_flight.clear();
+    };
+    lose_messages();
+    const Rank before = group.at(0).acceptor().accepted->rank;
+    while (group.at(0).acceptor().accepted->rank == before && group.outcome_of(asked) == nullptr)
+        group.in_flight.empty() ? group.pass(milliseconds(10)) : group.deliver(0, 1);
+    lose_messages();
+    group.run_for(seconds(3));
+    ASSERT_NE(group.outcome_of(asked), nullptr);
+    EXPECT_TRUE(is_done(*group.outcome_of(asked)));
+}
+
 TEST_F(ThreeAcceptors, WriteNothingWhileNothingChanges) {
     const Acceptor before = group.at(1).acceptor();
     group.run_for(minutes(2));
