@@ -15,6 +15,7 @@ from pathlib import Path
 
 import blind
 import citations
+import diary
 import excerpts
 import exits
 import headers
@@ -250,6 +251,10 @@ class GuaranteesDoc(Folder):
         self.change(self.tool.EXCUSES, "with the next command", "with the last command")
         self.assertIn("with the last command", " ".join(self.tool.stale(self.folder)))
 
+    def test_a_gap_that_the_limits_do_not_describe_is_found(self):
+        self.change(self.tool.EXCUSES, "lost_journal, ExcuseKind::excuse", "lost_journal, ExcuseKind::gap")
+        self.assertRaisesRegex(ValueError, "does not describe the known gap `lost_journal`", self.tool.stale, self.folder)
+
     def test_an_excuse_without_an_end_is_found(self):
         self.change(self.tool.EXCUSES, '"with the next command"', '""')
         self.assertRaisesRegex(ValueError, "not a whole row: .*lost_journal", self.tool.stale, self.folder)
@@ -297,6 +302,23 @@ class Citations(Folder):
         for text in ("// S5, R14: docs/etcd-facts.md#adding-a-member, core/step.hpp.", "// requirements of etcd"):
             self.assertEqual("", self.said(text), text)
         self.assertEqual("", self.said("see etcd-facts.md#adding-a-member", "docs/glossary.md"))
+
+
+class Diary(unittest.TestCase):
+    def said(self, text):
+        return " ".join(diary.problems_in("docs/a.md", text))
+
+    def test_each_sign_of_a_diary_is_found(self):
+        for text in ("| 2027-01-04, 2 cores |", "It failed with seed 3148820.", "`quorate sim swarm --seeds 3100001..3400000`",
+                     "    FAIL safety S5 seed=24258", "Its cause is mended.", "**missed**", "It missed the target.",
+                     "See issue\n97.", "As in #97."):
+            self.assertIn("docs/a.md:2", self.said("# A\n" + text), text)
+
+    def test_examples_and_the_issues_of_etcd_pass(self):
+        for text in ("`--at 2026-12-22T14:03:00Z`", "`tools/sim run --seed 7`", "`--seeds 1..20000`", "etcd#13766",
+                     "    command   #101 promote member", "[a](b.md#2-steps)", "We recommended it.", "`missed_restore`",
+                     "A replica that missed a restore parks."):
+            self.assertEqual("", self.said(text), text)
 
 
 class RuleIds(unittest.TestCase):

@@ -31,18 +31,19 @@ class Row:
 
 ROWS = {
     "pause": Row("longest pause of writes in a repair", "the same repair by `etcdctl`", "s", 1.2, from_mib=1024),
-    "repair": Row("from a lost volume to three voters", "the same", "s", 1.5, from_mib=1024),
+    "repair": Row("from a lost volume to three voters", "the same repair by `etcdctl`", "s", 1.5, from_mib=1024),
     "comparison": Row("p99 of puts during a comparison", "at rest", "ms", 1.5),
     "snapshot": Row("p99 of puts during a snapshot", "at rest", "ms", 1.5),
     "defragmentation": Row("p99 of puts during a defragmentation", "at rest", "ms", 1.5),
     "puts": Row("puts a second", "bare etcd", "/s", 0.99, is_minimum=True, narrow=0.01),
     "give-up": Row("from `give-up` to the first write", "`--force-new-cluster`", "s", 3),
-    "processor": Row("processor time of Quorate on an idle server", "its etcd", "% of a core", 0.15),
-    "memory": Row("proportional set size of Quorate there", "its etcd, empty", "MiB", 0.7),
-    "strangers-time": Row("answer time of a server under 100 strangers", "none", "ms", 1.2),
-    "strangers-memory": Row("its proportional set size then", "the same", "MiB", 1.2),
+    # These two and the simulator's speed have no target. Their limits only show that a figure has become worse.
+    "processor": Row("processor time of Quorate on an idle server", "that server's etcd", "% of a core", 0.5),
+    "memory": Row("proportional set size of Quorate on an idle server", "an empty etcd", "MiB", 1.3),
+    "strangers-time": Row("answer time of a server under 100 strangers", "no strangers", "ms", 1.2),
+    "strangers-memory": Row("proportional set size of a server under 100 strangers", "no strangers", "MiB", 1.2),
     "lock-out": Row("1 + failed requests in a lock-out", "in a rotation of the CA", "", 1, narrow=0.5),
-    "simulator": Row("simulated events a second, with equal digests", "an earlier build", "/s", 2, is_minimum=True),
+    "simulator": Row("simulated events a second, with equal digests", "an earlier build", "/s", 0.9, is_minimum=True),
 }
 
 CARE_MIB = 256

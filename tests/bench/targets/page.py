@@ -1,11 +1,14 @@
-"""The table and the plots of docs/performance.md, from the rounds of the last two days."""
+"""The table and the plots of docs/performance.md, and the table of verdicts that the command prints.
+
+The manual has only the newest figure of each row. Dates, targets and verdicts are for the terminal.
+"""
 
 import re
 
 import matplotlib
 from matplotlib.figure import Figure
 
-from .intervals import ratios_of, verdict_of
+from .intervals import Ratio, ratios_of, verdict_of
 from .measures import ROWS
 
 MARKS = ("<!-- tests/bench/run writes from here -->", "<!-- to here -->")
@@ -50,27 +53,53 @@ def table(days):
     return "\n".join("| " + " | ".join(line) + " |" for line in lines)
 
 
-def plot(day, path):
-    """Each ratio with its interval against the size of the data, and its target."""
+def newest_figures(days: dict) -> dict[str, dict[int, tuple[list[Ratio], str]]]:
+    """{row: {MiB: (ratios, machine)}} of the last day on which nothing disturbed that series."""
+    found: dict = {name: {} for name in ROWS}
+    for _, day in sorted(days.items()):
+        for name, results in day["results"].items():
+            for mib, result in results.items():
+                if len(result["rounds"]) > 1 and not result["no_verdict"]:
+                    found[name][int(mib)] = ratios_of(result["rounds"]), day["machine"]
+    return found
+
+
+def table_for_manual(figures: dict) -> str:
+    lines = [["what", "compared with", "Quorate", "baseline", "ratio", "rounds"], ["---"] * 6]
+    machines = set()
+    for name, row in ROWS.items():
+        for mib, (ratios, machine) in sorted(figures[name].items()):
+            if mib < row.from_mib:
+                continue
+            machines.add(machine)
+            lines += [[row.what + (f", {mib} MiB" if mib else ""), row.against,
+                       *(f"{figure(value)} {row.unit}".strip() for value in (one.ours, one.baseline)),
+                       f"{figure(one.value)}x ({figure(one.low)} to {figure(one.high)})", str(one.rounds)] for one in ratios]
+    return f"Hardware: {'; '.join(sorted(machines))}.\n\n" + "\n".join("| " + " | ".join(line) + " |" for line in lines)
+
+
+def plot(figures, path):
+    """Each ratio with its interval against the size of the data."""
     matplotlib.rcParams.update({"svg.fonttype": "none", "svg.hashsalt": "quorate", "font.size": 9})
     drawing = Figure(figsize=(8, 5), layout="constrained")
     for axes, (name, title) in zip(drawing.subplots(2, 2).flat, PLOTS.items()):
-        for mib, result in day["results"].get(name, {}).items():
-            for one in ratios_of(result["rounds"]) if len(result["rounds"]) > 1 and not result["no_verdict"] else []:
-                axes.errorbar(int(mib), one.value, [[one.value - one.low], [one.high - one.value]], fmt="o",
+        for mib, (ratios, _) in figures[name].items():
+            for one in ratios:
+                axes.errorbar(mib, one.value, [[one.value - one.low], [one.high - one.value]], fmt="o",
                               color="C0", capsize=3)
-        axes.axhline(ROWS[name].limit, color="C3", linestyle="--", label="target")
+        axes.axhline(1, color="C7", linestyle="--", label="baseline")
         axes.set(title=title, xlabel="MiB of data", ylabel="times the baseline", ylim=(0, None))
         axes.legend(loc="lower right")
     drawing.savefig(path, metadata={"Date": None, "Creator": None, "Format": None, "Type": None})
 
 
 def write(days, folder, page):
-    """Returns the table. `page` may be None."""
+    """Returns the table of verdicts. `page` may be None."""
     last = dict(sorted(days.items())[-2:])
-    plot(last[max(last)], folder / "cost-against-size.svg")
-    text = table(last)
+    figures = newest_figures(last)
+    plot(figures, folder / "cost-against-size.svg")
     if page:
+        text = table_for_manual(figures)
         between = re.compile(f"{MARKS[0]}.*{MARKS[1]}", re.S)
         page.write_text(between.sub(lambda _: f"{MARKS[0]}\n\n{text}\n\n{MARKS[1]}", page.read_text()))
-    return text
+    return table(last)
