@@ -90,8 +90,8 @@ class Release(unittest.TestCase):
         checked = run("sha256sum", "--check", "SHA256SUMS", cwd=self.path / "one")
         self.assertCountEqual([*re.findall(r"(.*): ", checked), "SHA256SUMS"], os.listdir(self.path / "one"))
 
-    def test_the_readme_accepts_only_the_signed_checksums_with_the_right_key(self):
-        (line,) = re.findall(r"^    (ssh-keygen .*)", (ROOT / "README.md").read_text(), re.MULTILINE)
+    def test_the_manual_accepts_only_the_signed_checksums_with_the_right_key(self):
+        (line,) = re.findall(r"^    (ssh-keygen .*)", (ROOT / "docs/install.md").read_text(), re.MULTILINE)
 
         def is_accepted(key, added):
             (self.here / "release.pub").write_text((self.path / f"{key}.pub").read_text())
@@ -102,10 +102,10 @@ class Release(unittest.TestCase):
         self.assertEqual([is_accepted("release", ""), is_accepted("stranger", ""), is_accepted("release", "x")],
                          [True, False, False])
 
-    def test_the_readme_names_every_file(self):
+    def test_the_manual_names_every_file(self):
         architecture = run("dpkg", "--print-architecture").strip()
         for name in os.listdir(self.path / "one"):
-            self.assertIn(name.replace(architecture, "amd64").replace("aarch64", "x86_64"), (ROOT / "README.md").read_text())
+            self.assertIn(name.replace(architecture, "amd64").replace("aarch64", "x86_64"), (ROOT / "docs/install.md").read_text())
 
     def test_the_archive_runs_a_cluster_without_libraries_of_the_system(self):
         self.unpack("quorate-*-linux-*.tar.gz")

@@ -382,7 +382,7 @@ class InstalledServers(WithMachines):
     def test_the_manual_rebuilds_the_cluster_from_one_server(self):
         self.b.cut_power()
         self.c.cut_power()
-        give_up, plan, apply = commands_in("docs/servers/failures.md", "## A majority is lost")
+        give_up, plan, apply = commands_in("docs/runbooks/lost-majority.md", "## On servers")
         until("the loss to be accepted", lambda: self.a.attempt(give_up).returncode == 0)
         printed = until("a plan", lambda: "--approve" in (text := self.a.attempt(plan).stdout) and text)
         self.a.must(apply.replace("--approve ID", "--approve " + plan_id_in(printed)))
@@ -397,7 +397,7 @@ class InstalledServers(WithMachines):
         self.a.must("quorate backup create file:///srv/store")
         for server in self.servers:
             server.must("systemctl stop quorate; find /var/lib/quorate -mindepth 1 -delete")
-        forget, found = commands_in("docs/servers/failures.md", "## All disks are lost")
+        forget, found = commands_in("docs/runbooks/all-data-lost.md", "## On servers")
         found = found.replace("STORE", "file:///srv/store")
         for astray in ("quorate up --detach", found, "quorate status", "quorate server leave --alone"):
             self.assertIn(forget, self.a.attempt(astray).stderr, astray)
