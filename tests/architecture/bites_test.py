@@ -14,6 +14,7 @@ import unittest
 from pathlib import Path
 
 import blind
+import built_site
 import citations
 import diary
 import excerpts
@@ -304,6 +305,24 @@ class Citations(Folder):
         self.assertEqual("", self.said("see etcd-facts.md#adding-a-member", "docs/glossary.md"))
 
 
+class BuiltSite(Folder):
+    def said(self, html, markdown=""):
+        self.write("docs/a.md", markdown)
+        self.write("site/docs/a.html", '<h1 id="a">A</h1>' + html)
+        return " ".join(built_site.problems(self.folder, (self.folder / "site").resolve()))
+
+    def test_a_missing_page_picture_or_anchor_is_found(self):
+        self.assertIn("has no b.html", self.said('<a href="b.html">'))
+        self.assertIn("has no b.svg", self.said('<img src="b.svg">'))
+        self.assertIn("has no anchor a.html#b", self.said('<a href="a.html#b">'))
+
+    def test_code_that_became_prose_is_found(self):
+        self.assertIn("as prose", self.said("<p>quorate up</p>", "1. Run:\n\n       quorate up\n"))
+
+    def test_a_whole_site_passes(self):
+        self.assertEqual("", self.said('<a href="#a"><a href="https://etcd.io"><pre>quorate up</pre>', "Run:\n\n    quorate up\n"))
+
+
 class Diary(unittest.TestCase):
     def said(self, text):
         return " ".join(diary.problems_in("docs/a.md", text))
@@ -317,7 +336,7 @@ class Diary(unittest.TestCase):
     def test_examples_and_the_issues_of_etcd_pass(self):
         for text in ("`--at 2026-12-22T14:03:00Z`", "`tools/sim run --seed 7`", "`--seeds 1..20000`", "etcd#13766",
                      "    command   #101 promote member", "[a](b.md#2-steps)", "We recommended it.", "`missed_restore`",
-                     "A replica that missed a restore parks."):
+                     "A replica that missed a restore parks.", "```console\n$ quorate explain\nUTC on 2027-01-05,\n```"):
             self.assertEqual("", self.said(text), text)
 
 

@@ -20,6 +20,7 @@ test('excerpts', python, args: [files('excerpts.py'), source_root], env: quiet, 
 test('exits', python, args: [files('exits.py'), source_root], env: quiet, suite: ['architecture', 'short'])
 test('parsers', python, args: [files('parsers.py'), source_root], env: quiet, suite: ['architecture', 'short'])
 test('readme', python, args: [files('readme.py'), source_root], env: quiet, suite: ['architecture', 'short'])
+test('site', python, args: [files('built_site.py'), source_root], env: quiet, suite: ['architecture'], timeout: 300)
 test('words', python, args: [files('words.py'), source_root], env: quiet, suite: ['architecture', 'short'])
 test('symbols', python, args: [files('symbols.py'), nm, 'core', core_base, core_model, core_facts,
   core_rules, core_lifecycles, core, core_consensus, core_checkup], env: quiet, suite: ['architecture', 'short'])

@@ -1,0 +1,132 @@
+# The manual as a site with search. `mkdocs serve` shows it, and `mkdocs build` writes it to build-site.
+site_name: Quorate
+site_dir: build-site
+strict: true
+use_directory_urls: false  # so that the built site also works as files
+hooks: [tools/site_pages.py]
+
+theme:
+  name: material
+  font: false  # the site loads nothing from other hosts
+  features: [navigation.tabs, navigation.sections, search.highlight]
+
+markdown_extensions:
+  - fenced_code
+  - sane_lists
+  - tables
+  - toc:
+      permalink: true
+      # The same anchors as on GitHub, which the program's messages name.
+      slugify: !!python/object/apply:pymdownx.slugs.slugify {kwds: {case: lower}}
+
+nav:
+  - Begin:
+      - Quorate: README.md
+      - All pages: docs/README.md
+      - docs/overview.md
+      - docs/limits.md
+      - docs/install.md
+      - docs/servers/trial.md
+      - docs/sizing.md
+  - Install:
+      - On servers:
+          - docs/servers/run.md
+          - docs/servers/clients.md
+          - docs/servers/k3s.md
+          - docs/servers/patroni.md
+          - docs/servers/adopt.md
+          - docs/servers/kubeadm.md
+          - docs/migration.md
+      - In Kubernetes:
+          - docs/kubernetes/install.md
+          - docs/kubernetes/clients.md
+          - docs/kubernetes/vcluster.md
+          - docs/kubernetes/control-plane.md
+          - docs/kubernetes/gitops.md
+          - docs/kubernetes/adopt.md
+          - docs/kubernetes/migrate.md
+  - Operate:
+      - Watch:
+          - docs/status.md
+          - docs/monitoring.md
+          - docs/check.md
+          - docs/usage.md
+          - docs/kubernetes/fleet.md
+      - Change:
+          - docs/settings.md
+          - docs/servers/upgrade.md
+          - docs/certificates.md
+          - docs/kubernetes/operate.md
+      - Back up and restore:
+          - docs/servers/backup.md
+          - docs/kubernetes/backup.md
+          - docs/stores.md
+          - docs/partial-restore.md
+          - docs/restore.md
+          - docs/kubernetes/namespace-backup.md
+  - Troubleshoot:
+      - docs/troubleshooting.md
+      - docs/servers/failures.md
+      - docs/report.md
+      - Runbooks:
+          - docs/runbooks/lost-replica.md
+          - docs/runbooks/lost-majority.md
+          - docs/runbooks/damaged-copies.md
+          - docs/runbooks/all-data-lost.md
+          - docs/runbooks/split-cluster.md
+          - docs/runbooks/full-database.md
+          - docs/runbooks/bad-disk.md
+          - docs/runbooks/stolen-key.md
+  - Reference:
+      - docs/reference/commands.md
+      - docs/reference/quorate.md
+      - docs/reference/kubectl-quorate.md
+      - Notes on the plugin: docs/reference/kubectl.md
+      - docs/reference/settings.md
+      - docs/reference/values.md
+      - docs/reference/objects.md
+      - docs/reference/files.md
+      - docs/reference/status.md
+      - docs/reference/restore.md
+      - docs/reference/migration.md
+      - docs/reference/etcd-releases.md
+      - docs/performance.md
+      - docs/security.md
+      - Report a vulnerability: SECURITY.md
+      - docs/compatibility.md
+      - docs/glossary.md
+      - CHANGELOG.md
+  - How it works:
+      - docs/how-it-works/healing.md
+      - docs/how-it-works/readiness.md
+      - docs/how-it-works/claims.md
+      - docs/how-it-works/operations.md
+      - docs/how-it-works/etcd-process.md
+      - docs/how-it-works/waits.md
+      - docs/how-it-works/space.md
+      - docs/how-it-works/backup.md
+      - docs/how-it-works/timelines.md
+      - docs/how-it-works/agents.md
+  - Develop:
+      - CONTRIBUTING.md
+      - docs/architecture.md
+      - docs/development/building.md
+      - docs/development/style.md
+      - docs/development/manual.md
+      - docs/development/adding-a-rule.md
+      - docs/development/adding-an-operation.md
+      - docs/development/adding-a-place.md
+      - docs/development/decisions/README.md
+      - Tests:
+          - docs/development/testing.md
+          - docs/development/long-runs.md
+          - docs/development/benchmarks.md
+          - docs/how-it-works/simulator.md
+          - docs/development/simulator.md
+          - docs/development/excuses.md
+          - tests/history/README.md
+      - Tables:
+          - docs/guarantees.md
+          - docs/rules.md
+          - docs/journal-format.md
+          - docs/etcd-facts.md
