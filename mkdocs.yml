@@ -54,6 +54,7 @@ nav:
           - docs/kubernetes/fleet.md
       - Change:
           - docs/settings.md
+          - docs/maintenance.md
           - docs/servers/upgrade.md
           - docs/certificates.md
           - docs/kubernetes/operate.md

@@ -13,5 +13,5 @@ foreach release : ['3.5', '3.6', '3.7', '3.5.23', '3.6.10']
     env: readme_env + {'QUORATE_E2E_ETCD': release}, depends: quorate, timeout: 1500)
 endforeach
 
-test('guides', find_program('python3'), args: [files('guides_test.py'), source_root, quorate],
+test('e2e-guides-on-3.4', find_program('python3'), args: [files('guides_test.py'), source_root, quorate],
   suite: ['e2e', 'long'], timeout: 900)
