@@ -97,6 +97,22 @@ class Golden(unittest.TestCase):
         self.assertEqual(sorted(p.name for p in GOLDEN.iterdir()), sorted(p.name for p in VALUES.iterdir()))
 
 
+class ReusedValues(unittest.TestCase):
+    """With --reuse-values, Helm takes the defaults of the installed chart in place of those of the new one."""
+
+    def test_the_defaults_of_each_earlier_chart_render_what_today_s_defaults_do(self):
+        earlier = sorted((ROOT / "tests/golden/chart-defaults").glob("*.yaml"))
+        self.assertNotEqual(earlier, [])
+        for defaults in earlier:
+            with tempfile.TemporaryDirectory() as folder:
+                chart = shutil.copytree(CHART, pathlib.Path(folder) / "chart")
+                shutil.copy(defaults, chart / "values.yaml")
+                for values in sorted(VALUES.glob("*.yaml")):
+                    made = helm("template", "q", chart, "--namespace", "ns", "--kube-version", "1.33.0", "--values", values)
+                    self.assertEqual((made.stderr, made.stdout), ("", template("--values", values).stdout),
+                                     f"{defaults.name} with {values.name}")
+
+
 class Lint(unittest.TestCase):
     def test_a_namespace_that_looks_like_a_number_stays_a_name(self):
         for values in VALUES.glob("*.yaml"):
