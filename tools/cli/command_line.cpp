@@ -279,13 +279,6 @@ class Program {
             for (const OptionSyntax& option : listed.options)
                 if (!option.is_argument()) names.push_back(option.name);
             const std::string word = stranger->substr(0, stranger->find('='));
-            if (const auto successor = guide_.successors.find(word);
-                successor != guide_.successors.end() &&
-                std::ranges::count(names, successor->second) > 0)
-                return "unknown option " + word + "; it is now " + successor->second;
-            if (const auto removed = guide_.removed.find(listed.path + " " + word);
-                removed != guide_.removed.end())
-                return word + " is gone: " + removed->second;
             const std::string meant = near_word(word, names);
             return "unknown option " + word + (meant.empty() ? "" : "; you may mean " + meant);
         }

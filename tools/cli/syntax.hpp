@@ -25,10 +25,6 @@ struct Guide {
     // For completion, by path and option ("upgrade --etcd"): usual values, where others fit too.
     std::map<std::string, std::vector<std::string>> usual_values = {};
     std::vector<std::string> common_options = {};  // the reference describes them once
-    // Options that were renamed, and their names now. Only a verb with the new one suggests it.
-    std::map<std::string, std::string> successors = {};
-    // Options without a successor, as "up --policy", and what to do instead.
-    std::map<std::string, std::string> removed = {};
 };
 
 struct OptionSyntax {

@@ -15,10 +15,6 @@ std::vector<std::string> settings() {
     return keys;
 }
 
-const std::map<std::string, std::string> renamed_options = {
-    {"--apply", "--approve"}, {"--give-up", "--accept-loss"}, {"--join-token", "--token"},
-    {"--own", "--output"},    {"--token", "--approve"},       {"--yes", "--force"}};
-
 }  // namespace
 
 // clang-format off
@@ -82,13 +78,11 @@ Guide guide_to_quorate() {
             {"settings", "set"}, {"config", "set"}, {"user", "client"}, {"watch", "status --watch"},
             {"snapshot", "backup"}, {"backup status", "status"}, {"backup save", "backup create"},
             {"backup restore", "restore plan"},
-            {"server status", "status"}, {"relay", "answer"}},
+            {"server status", "status"}},
         .usual_values = {
             {"wait --for", awaited_states}, {"set SETTINGS", settings()}, {"up --set", settings()},
             {"upgrade --etcd", releases}, {"up --etcd", releases}},
-        .common_options = {"--dir"},
-        .successors = renamed_options,
-        .removed = {{"up --policy", "all servers start at once; for a StatefulSet, see kubectl quorate policy"}}};
+        .common_options = {"--dir"}};
 }
 
 Guide guide_to_plugin() {
@@ -133,8 +127,7 @@ Guide guide_to_plugin() {
             {"uninstall", "run helm uninstall; for the volumes, see docs/kubernetes/operate.md"}},
         .usual_values = {{"wait --for", awaited_states}, {"upgrade --etcd", releases}},
         .common_options = {"--namespace", "--context", "--kubeconfig", "--user", "--as", "--as-group",
-                           "--kubectl", "--request-timeout"},
-        .successors = renamed_options};
+                           "--kubectl", "--request-timeout"}};
 }
 // clang-format on
 

@@ -134,7 +134,6 @@ TEST_F(BadInput, ImpossibleReplicaCountsAreRefused) {
 }
 
 TEST_F(BadInput, WhatWasRemovedNamesWhatReplacesIt) {
-    refused(try_up({"--policy", "ordered"}), usage, {"--policy is gone", "kubectl quorate policy"});
     refused(try_up({"--set", "peers_over=tcp"}), usage, {"peers_over is gone", "always use TCP"});
     nothing_was_made();
 }

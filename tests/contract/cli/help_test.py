@@ -61,20 +61,10 @@ class Help(WithPrograms):
                              (["restore", "pln"], "quorate restore plan"), (["help", "sclae"], "quorate scale"),
                              (["restore", "apply", "--aprove=1"], "--approve"), (["banana"], None), (["rely"], None),
                              (["status", "--banana"], None), (["sclae", "--help"], "quorate scale"),
-                             (["backup", "status"], "quorate status"), (["backup", "stop"], None),
-                             (["relay"], "quorate answer")):
+                             (["backup", "status"], "quorate status"), (["backup", "stop"], None)):
             done = self.attempt("quorate", *words)
             self.assertEqual((done.returncode, done.stderr.count("\n")), (2, 1), done.stderr)
             self.assertEqual(re.findall(r"you may mean ([^;]*)", done.stderr), [meant] if meant else [])
-
-    def test_a_removed_option_names_its_successor(self):
-        for words, successor in ((["restore", "plan", "--give-up", "users"], "--accept-loss"),
-                                 (["recover", "apply", "--token", "1"], "--approve"),
-                                 (["status", "--own"], "--output"),
-                                 (["adopt", "add", "--join-token", "1"], "--token")):
-            done = self.attempt("quorate", *words)
-            self.assertEqual((done.returncode, done.stderr.count("\n")), (2, 1), done.stderr)
-            self.assertIn("it is now " + successor, done.stderr)
 
     def test_an_empty_value_is_neither_zero_nor_the_default(self):
         for words in (["scale", ""], ["upgrade", "--etcd", "3.7", "--replica", ""], ["status", "--dir=", "-v"],
