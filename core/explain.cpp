@@ -8,6 +8,7 @@
 #include "core/lifecycles/backup_run.hpp"
 #include "core/lifecycles/cluster.hpp"
 #include "core/lifecycles/downgrade.hpp"
+#include "core/lifecycles/features.hpp"
 #include "core/lifecycles/lease.hpp"
 #include "core/lifecycles/member.hpp"
 #include "core/lifecycles/membership_change.hpp"
@@ -375,6 +376,8 @@ std::string phase_name(Machine machine, std::uint8_t phase) {
             return name(TuningPhase{});
         case Machine::downgrade:
             return name(DowngradePhase{});
+        case Machine::features:
+            return name(FeaturesPhase{});
     }
     return {};
 }
@@ -444,7 +447,8 @@ std::vector<LifecycleRules> all_rules() {
             {Machine::restart, restart_rules()},
             {Machine::retention, retention_rules()},
             {Machine::tuning, tuning_rules()},
-            {Machine::downgrade, downgrade_rules()}};
+            {Machine::downgrade, downgrade_rules()},
+            {Machine::features, features_rules()}};
 }
 
 }  // namespace quorate

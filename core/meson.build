@@ -41,6 +41,7 @@ core_lifecycles = static_library('core_lifecycles',
   'lifecycles/retention.cpp',
   'lifecycles/tuning.cpp',
   'lifecycles/downgrade.cpp',
+  'lifecycles/features.cpp',
   include_directories: root, link_with: core_rules, dependencies: [lifecycle, boost])
 core = static_library('core', 'step.cpp', 'explain.cpp', 'invariants.cpp', 'parked.cpp', 'findings.cpp',
   include_directories: root, link_with: core_lifecycles, dependencies: pure)

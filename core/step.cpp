@@ -11,6 +11,7 @@
 #include "core/lifecycles/backup.hpp"
 #include "core/lifecycles/cluster.hpp"
 #include "core/lifecycles/downgrade.hpp"
+#include "core/lifecycles/features.hpp"
 #include "core/lifecycles/lease.hpp"
 #include "core/lifecycles/member.hpp"
 #include "core/lifecycles/membership_change.hpp"
@@ -112,6 +113,7 @@ class Stepping {
         moved |= apply(Machine::rollout, state_.rollout, turn_rollout(state_), self);
         moved |= apply(Machine::downgrade, state_.downgrade, turn_downgrade(state_));
         moved |= apply(Machine::tuning, state_.tuning, turn_tuning(state_), self);
+        moved |= apply(Machine::features, state_.features, turn_features(state_));
         return moved;
     }
 

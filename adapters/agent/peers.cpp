@@ -241,6 +241,7 @@ std::optional<PeerReport> Peers::next_report() {
     if (!founded_) return std::nullopt;
     PeerReport report{lineage_, boot_,   ++sequence_, self_,         others_,   *founded_,
                       content_, record_, reach_,      first_served_, sync_time_};
+    report.feature_level = feature_level_of_build;
     if (report.content)
         report.content->age = report.content->age + (clock::since_boot() - content_read_at_);
     return report;

@@ -86,6 +86,7 @@ Settings settings_of(const AgentConfig& config) {
     settings.addresses = config.network.members;
     settings.begins_with = config.restore.begins_with;
     settings.backs_up = config.backup.has_value();
+    settings.feature_level = feature_level_of_build;
     settings.generation = config.generation.id;
     settings.generation_failure = config.generation.failure;
     return settings;

@@ -11,7 +11,7 @@
 #include "adapters/base/files.hpp"
 #include "adapters/base/sha256.hpp"
 #include "adapters/json/reader.hpp"
-#include "core/wire/record.hpp"
+#include "adapters/machine/record_json.hpp"
 
 namespace quorate::machine {
 namespace {
@@ -81,7 +81,7 @@ Seal::Seal(std::filesystem::path pki, std::function<void(const std::string&)> wa
 }
 
 Result<std::string> Seal::close(const ClusterRecord& record) const {
-    std::string text = wire::to_json(record);
+    std::string text = record_text(record);
     if (!shared_) return text;
     const auto keys = QUORATE_TRY(shared_->keys());
     text.resize(text.rfind("\n}"));
@@ -103,7 +103,7 @@ Result<std::optional<ClusterRecord>> Seal::open(const std::string& text,
         return refused("is not a JSON object, or is too large or nested too deeply", where);
     json.erase("mac");
     std::string why;
-    auto record = wire::from_json(json.dump(), why);
+    auto record = record_in(json, why);
     if (!record) return refused(why, where);
     if (record->revision > revision_max)
         return refused("revision: " + std::to_string(record->revision.value) +

@@ -21,6 +21,7 @@ struct Acceptor {
     Ballot promised;  // it accepts no proposal of a lower ballot
     std::optional<Proposal> accepted;
     std::optional<PromisedKeys> promised_keys = {};
+    UnknownFields unknown = {};
     bool operator==(const Acceptor&) const = default;
 };
 

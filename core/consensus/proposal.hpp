@@ -37,6 +37,7 @@ struct ListedServer {
     std::uint64_t admission = 0;  // SharedState::admissions just after it has joined
     ServerKey key = {};
     bool is_untrusted = false;  // it is locked out, and listed only until its member is removed
+    UnknownFields unknown = {};
     bool operator==(const ListedServer&) const = default;
 };
 
@@ -57,6 +58,7 @@ struct SharedState {
     std::uint64_t admissions = 0;  // how many servers have ever joined
     SharedFiles files;
     std::uint64_t files_revision = 0;  // one more for each change of them
+    UnknownFields unknown = {};
     bool operator==(const SharedState&) const = default;
 };
 
@@ -93,6 +95,7 @@ struct Proposal {
     SharedState state;
     // How often the acceptors have changed. A change counts once both sets have agreed on it.
     std::uint64_t reconfigurations = 0;
+    UnknownFields unknown = {};
     bool operator==(const Proposal&) const = default;
 };
 

@@ -209,6 +209,7 @@ void fold_report(State& state, const PeerReported& seen) {
     known_report.record = seen.report.record;
     known_report.reach = seen.report.reach;
     known_report.sync_time = seen.report.sync_time;
+    known_report.feature_level = seen.report.feature_level;
     known_report.first_served = seen.report.first_served;
     // A later life cannot correct what it never knew. So `boot` stays that of the life which gave
     // the evidence about this volume, until the later life knows as much.

@@ -11,6 +11,7 @@
 
 #include "core/base/ids.hpp"
 #include "core/base/instant.hpp"
+#include "core/model/features.hpp"
 
 namespace quorate {
 
@@ -26,6 +27,7 @@ struct Restore {
     // An agent put it back with its copy of the record. It may have been cancelled or finished
     // since.
     bool is_from_copy = false;
+    UnknownFields unknown = {};
     bool operator==(const Restore&) const = default;
 };
 
@@ -37,6 +39,7 @@ struct Rollout {
     // A lock-out has two rollouts, and the second begins in the write that ends the first.
     OperationId next = {};      // of the first: the id of the second
     OperationId previous = {};  // of the second: the id of the first
+    UnknownFields unknown = {};
     bool operator==(const Rollout&) const = default;
 };
 
@@ -45,6 +48,7 @@ struct Rollout {
 struct Downgrade {
     Version to;
     bool cancels = false;
+    UnknownFields unknown = {};
     bool operator==(const Downgrade&) const = default;
 };
 
@@ -68,6 +72,7 @@ struct Operation {
     std::string title;    // for people, such as "upgrade to etcd 3.6.4"; holds no secret
     std::string failure;  // why it failed or is reverted; empty: it did not, or a person asked
     std::variant<Restore, Rollout, Downgrade> what;
+    UnknownFields unknown = {};
     bool operator==(const Operation&) const = default;
 };
 

@@ -11,6 +11,7 @@
 #include "core/base/ids.hpp"
 #include "core/base/instant.hpp"
 #include "core/base/small_map.hpp"
+#include "core/model/features.hpp"
 
 namespace quorate {
 
@@ -56,6 +57,7 @@ struct PeerReport {
     std::optional<Reach> reach = std::nullopt;  // nullopt: not examined in this life of the sender
     LogPosition first_served = {};              // OwnHistory::first_served of the member in `self`
     std::optional<Span> sync_time = {};         // SyncsTimed::median; nullopt: not measured yet
+    FeatureLevel feature_level = {};            // of the sender's build
     bool operator==(const PeerReport&) const = default;
 };
 

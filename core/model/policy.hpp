@@ -7,6 +7,7 @@
 
 #include "core/base/ids.hpp"
 #include "core/base/instant.hpp"
+#include "core/model/features.hpp"
 
 namespace quorate {
 
@@ -74,6 +75,7 @@ struct Settings {
     bool etcd_compacts = false;  // it runs with --auto-compaction-retention
     // On servers: a person has given this one up, and that replica has gone on without it.
     std::optional<Ordinal> given_up_by = {};
+    FeatureLevel feature_level = {};  // of this agent's build
     bool operator==(const Settings&) const = default;
 
     // Ordinals from this number on have no address, and can be neither probed nor added.

@@ -62,6 +62,7 @@ struct ReplicaEntry {
     // any revision again; this shows what it lacks all the same (core/facts/fold_record.cpp).
     RecordRevision changed_in = {};
     bool has_other_history = false;  // with `surviving`: it holds writes that later terms lack
+    UnknownFields unknown = {};
     bool operator==(const ReplicaEntry&) const = default;
 };
 
@@ -73,6 +74,7 @@ struct Rebuild {
     std::string token;
     // An agent put it back with its copy of the record. It may have been taken back since (S7).
     bool is_from_copy = false;
+    UnknownFields unknown = {};
     bool operator==(const Rebuild&) const = default;
 };
 
@@ -99,6 +101,9 @@ struct ClusterRecord {
     bool is_from_copy = false;
     // On servers, with `is_from_copy`: the replicas that a person has declared lost.
     std::vector<Ordinal> given_up = {};
+    UnknownFields unknown = {};
+    // Agents use only the features up to this level (core/lifecycles/features.cpp).
+    FeatureLevel feature_level = {};
     bool operator==(const ClusterRecord&) const = default;
 };
 

@@ -80,6 +80,8 @@ enum class RuleId : std::uint16_t {
     I01 = 2201, I02, I03, I04, I05, I06, I07, I08, I09, I10, I11, I12,
     // downgrade: etcd converts its data (core/lifecycles/downgrade.cpp)
     Z01 = 2301, Z02, Z03, Z04, Z05, Z06, Z07, Z08, Z09, Z10, Z11, Z12,
+    // features: the cluster uses what every build has (core/lifecycles/features.cpp)
+    Z21 = 2321, Z22, Z23, Z24, Z25, Z26, Z27, Z28,
 };
 // clang-format on
 
@@ -102,6 +104,7 @@ enum class Machine : std::uint8_t {
     retention,
     tuning,
     downgrade,
+    features,
 };
 
 enum class Verdict : std::uint8_t {

@@ -484,6 +484,17 @@ struct DowngradeState {
     bool operator==(const DowngradeState&) const = default;
 };
 
+// The feature level itself is in the record.
+enum class FeaturesPhase : std::uint8_t { watching };
+struct FeaturesState {
+    FeaturesPhase phase = FeaturesPhase::watching;
+    FeatureLevel seen;  // in the record
+    Instant seen_at;    // when the record changed to that level
+    Instant retry_at;
+    Instant asks_at;  // the other agents are not asked again before this
+    bool operator==(const FeaturesState&) const = default;
+};
+
 struct State {
     EventSeq seq;  // of the last event
     Now now;       // when that event happened
@@ -510,6 +521,7 @@ struct State {
     RetentionState retention;
     TuningState tuning;
     DowngradeState downgrade;
+    FeaturesState features;
     bool operator==(const State&) const = default;
 };
 

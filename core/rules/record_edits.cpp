@@ -325,6 +325,11 @@ ClusterRecord without_rebuild(const Facts& facts) {
     return record;
 }
 
+ClusterRecord with_feature_level(ClusterRecord record, FeatureLevel level) {
+    record.feature_level = level;
+    return record;
+}
+
 Epoch next_epoch(const ClusterRecord& record) {
     return is_founded(record) ? Epoch{record.epoch.value + 1} : Epoch{1};
 }

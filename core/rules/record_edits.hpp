@@ -14,8 +14,9 @@ ClusterRecord as_revision_after(const std::optional<ClusterRecord>& before, Clus
 // The next step for a person when the record cannot be read. Agents do not overwrite such a record:
 // a person may be repairing it.
 inline constexpr const char* unreadable_record_step =
-    "replace the record with a readable copy, or move it elsewhere so that the agents restore it "
-    "from their copies";
+    "if a newer Quorate has written the record, run that release here too; otherwise replace the "
+    "record with a readable copy, or move it elsewhere so that the agents restore it from their "
+    "copies";
 
 // The command that replaces the record, as this agent knows it, with `next`.
 WriteRecord proposed(const State& state, ClusterRecord next);
@@ -73,6 +74,11 @@ ClusterRecord with_rebuild(const Facts& facts, const Rebuild& rebuild);
 ClusterRecord without_rebuild(const Facts& facts);
 // The survivor's volume was rebuilt: begins a new epoch with this replica as its only founder.
 ClusterRecord with_new_epoch(const Facts& facts);
+
+// The record at another feature level. Each field that came with a level is cleared here, unless
+// the record has that level both before and afterwards: an older build has kept the field without
+// updating it, or is about to read the record.
+ClusterRecord with_feature_level(ClusterRecord record, FeatureLevel level);
 
 // `with_own_state` would write something that the record should have now.
 bool own_entry_is_outdated(const State& state);

@@ -30,6 +30,8 @@ class Writer {
     void message(const Shape& shape, const void* at) {
         for (const Field& field : shape.wire)
             add(field, inside(at, field.offset));
+        // Fields are only appended, so those of a newer build have the highest numbers.
+        if (shape.unknown_at) out_ += text_at(inside(at, *shape.unknown_at));
     }
 
     std::string take() { return std::move(out_); }
@@ -147,7 +149,8 @@ class Writer {
 class Reader {
   public:
     explicit Reader(std::string_view bytes)
-        : in_(reinterpret_cast<const std::uint8_t*>(bytes.data()), static_cast<int>(bytes.size())) {
+        : bytes_(bytes),
+          in_(reinterpret_cast<const std::uint8_t*>(bytes.data()), static_cast<int>(bytes.size())) {
         in_.PushLimit(static_cast<int>(bytes.size()));
     }
 
@@ -157,21 +160,30 @@ class Reader {
             for (const Field& field : shape.wire)
                 if (field.fresh != 0) put(0, *field.shape, inside(at, field.offset));
 
-        std::uint64_t missing = shape.enums;
+        const bool is_inside_kept = is_kept_;
+        is_kept_ |= shape.unknown_at.has_value();
+        std::uint64_t missing = shape.required;
         std::size_t next = 0;
-        while (const std::uint32_t tag = in_.ReadTag()) {
+        for (std::size_t begin = position(); const std::uint32_t tag = in_.ReadTag();
+             begin = position()) {
             const auto number = static_cast<std::uint32_t>(WireFormatLite::GetTagFieldNumber(tag));
             next = place_of(number, shape.wire, next);
             if (next == shape.wire.size()) {
                 next = 0;
                 if (!WireFormatLite::SkipField(&in_, tag)) return false;
+                if (shape.unknown_at)
+                    static_cast<std::string*>(inside(at, *shape.unknown_at))
+                        ->append(bytes_.substr(begin, position() - begin));
+                else if (is_kept_)
+                    return false;
                 continue;
             }
             const Field& field = shape.wire[next];
             if (!take(field, number, WireFormatLite::GetTagWireType(tag), inside(at, field.offset)))
                 return false;
-            missing &= ~field.enum_bit;
+            missing &= ~field.required_bit;
         }
+        is_kept_ = is_inside_kept;
         return in_.ConsumedEntireMessage() && missing == 0;
     }
 
@@ -200,6 +212,8 @@ class Reader {
         std::uint64_t key = 0;
         bool is_whole = false;
     };
+
+    std::size_t position() const { return static_cast<std::size_t>(in_.CurrentPosition()); }
 
     // The place of the field with this number, searched from `next` on and then from the start; the
     // size of `fields` if there is none.
@@ -280,8 +294,10 @@ class Reader {
         return number_at(shape, at) == value;
     }
 
+    std::string_view bytes_;
     CodedInputStream in_;
     ReadError error_;
+    bool is_kept_ = false;  // inside a struct with UnknownFields, where no field may be dropped
 };
 
 }  // namespace

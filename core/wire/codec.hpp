@@ -22,9 +22,11 @@ struct ReadError {
     bool is_double = false;            // the map already has this key
 };
 
-// Reads as protobuf does: fields may come in any order, absent ones get their defaults, unknown
-// ones are skipped. Refuses an enum that is absent or unknown, and a map key that comes twice,
-// because the second value would hide the first.
+// Reads as protobuf does: fields may come in any order, and absent ones get their defaults. A
+// struct with UnknownFields keeps the fields that it does not know, and other structs skip them.
+// Refuses an enum or a variant that is absent or unknown, a field that would be dropped from inside
+// a struct with UnknownFields, and a map key that comes twice, because the second value would hide
+// the first.
 std::optional<ReadError> read(const Shape& shape, std::string_view bytes, void* value);
 
 // The bytes are fields of protobuf, whatever they mean.

@@ -1,5 +1,5 @@
-// What servers send and store, as bytes. Unknown fields are refused: a server that dropped them
-// would propose a state without them.
+// What servers send and store, as bytes. A server keeps the unknown fields of what it stores, or
+// else it would propose a state without them. It skips the other unknown fields of a packet.
 #pragma once
 
 #include <optional>

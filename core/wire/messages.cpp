@@ -97,7 +97,7 @@ std::string encode(const consensus::Packet& packet) { return encode_as(packet); 
 
 std::optional<consensus::Packet> decode_packet(std::string_view bytes) {
     consensus::Packet packet;
-    if (!read_all(bytes, packet)) return std::nullopt;
+    if (read_as(bytes, packet)) return std::nullopt;
     return packet;
 }
 

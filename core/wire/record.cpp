@@ -2,6 +2,7 @@
 
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/descriptor.pb.h>
+#include <google/protobuf/unknown_field_set.h>
 #include <google/protobuf/util/json_util.h>
 #include <google/protobuf/util/type_resolver_util.h>
 
@@ -20,6 +21,10 @@ using google::protobuf::DescriptorPool;
 // ClusterRecordDocument has the field numbers of ClusterRecord, so the bytes of one can be read as
 // the other.
 const std::string kDocument = "type.googleapis.com/quorate.wire.pb.ClusterRecordDocument";
+const std::string kFormat = "type.googleapis.com/quorate.wire.pb.RecordFormatDocument";
+// Unknown fields of JSON have names and no numbers. In a journal they are one field of this number,
+// which no struct uses.
+constexpr int kJsonField = 1000;
 
 google::protobuf::util::TypeResolver* names() {
     static const std::unique_ptr<const DescriptorPool> pool = [] {
@@ -86,7 +91,17 @@ ClusterRecord readable(ClusterRecord record) {
     return record;
 }
 
-std::string in_words(const ReadError& error) {
+// `bytes`: a RecordFormatDocument. 0: it states no format.
+std::uint32_t format_in(const std::string& bytes) {
+    google::protobuf::UnknownFieldSet fields;
+    if (!fields.ParseFromString(bytes) || fields.empty()) return 0;
+    return static_cast<std::uint32_t>(fields.field(0).varint());
+}
+
+// `partial`: what was read before the error.
+std::string in_words(const ReadError& error, const ClusterRecord& partial) {
+    if (!error.key && partial.operation)
+        return "a stage, or the kind of the operation, is missing or unknown";
     if (!error.key) return "the stage field is missing or invalid";
     const std::string name = "replica " + std::to_string(*error.key);
     return error.is_double ? name + " is listed twice"
@@ -104,27 +119,50 @@ std::string to_json(const ClusterRecord& record) {
     const auto status = google::protobuf::util::BinaryToJsonString(
         names(), kDocument, encode_as(readable(record)), &text, options);
     QUORATE_REQUIRE(status.ok());
-    // An earlier release refuses a field that it does not know, and runs beside this one during an
-    // upgrade. No string has a raw line break, so only the field itself can match.
-    constexpr std::string_view unused = ",\n \"given_up\": []";
-    if (const std::size_t at = text.find(unused); at != std::string::npos)
-        text.erase(at, unused.size());
     return text;
 }
 
 std::optional<ClusterRecord> from_json(const std::string& text, std::string& why) {
+    google::protobuf::util::JsonParseOptions options;
+    options.ignore_unknown_fields = true;
+    std::string format;
+    auto status =
+        google::protobuf::util::JsonToBinaryString(names(), kFormat, text, &format, options);
+    if (const std::uint32_t number = status.ok() ? format_in(format) : 0; number > record_format) {
+        why = "it has format " + std::to_string(number) + ", and this Quorate reads only format " +
+              std::to_string(record_format);
+        return std::nullopt;
+    }
     std::string bytes;
-    const auto status =
-        google::protobuf::util::JsonToBinaryString(names(), kDocument, text, &bytes);
+    if (status.ok())
+        status =
+            google::protobuf::util::JsonToBinaryString(names(), kDocument, text, &bytes, options);
     if (!status.ok()) {
         why = in_one_line(status.message().as_string());
         return std::nullopt;
     }
     ClusterRecord record;
     const auto error = read_as(bytes, record);
-    why = error ? in_words(*error) : "";
+    why = error ? in_words(*error, record) : "";
     if (error) return std::nullopt;
     return record;
+}
+
+UnknownFields unknown_fields_of(const std::string& json) {
+    google::protobuf::UnknownFieldSet fields;
+    fields.AddLengthDelimited(kJsonField, json);
+    UnknownFields unknown;
+    fields.SerializeToString(&unknown.value);
+    return unknown;
+}
+
+std::string json_of(const UnknownFields& unknown) {
+    google::protobuf::UnknownFieldSet fields;
+    if (!fields.ParseFromString(unknown.value) || fields.empty()) return "";
+    const google::protobuf::UnknownField& first = fields.field(0);
+    const bool is_json = first.number() == kJsonField &&
+                         first.type() == google::protobuf::UnknownField::TYPE_LENGTH_DELIMITED;
+    return is_json ? first.length_delimited() : "";
 }
 
 }  // namespace quorate::wire

@@ -176,6 +176,7 @@ void describe(Fields<State>& fields) {
         .absent_when_fresh(&State::restore)
         .absent_when_fresh(&State::rollout)
         .absent_when_fresh(&State::downgrade)
+        .absent_when_fresh(&State::features)
         .absent_when_fresh(&State::tuning)
         .absent_when_fresh(&State::retention)
         .absent_when_fresh(&State::restart);
@@ -202,6 +203,10 @@ void number(Shape& message) {
     std::uint32_t next = 1;
     for (Field& field : message.fields) {
         const Shape& shape = *field.shape;
+        if (&shape == &wire::shape<UnknownFields>()) {
+            message.unknown_at = field.offset;
+            continue;
+        }
         if (field.number != 0)
             next = field.number;
         else if (shape.kind == Kind::variant)
@@ -211,6 +216,7 @@ void number(Shape& message) {
             message.wire.push_back(field);
             continue;
         }
+        if (shape.unknown_at) message.unknown_at = field.offset + *shape.unknown_at;
         for (Field inner : shape.wire) {
             inner.offset += field.offset;
             inner.number += field.number - 1;
@@ -227,9 +233,10 @@ void number(Shape& message) {
         if (field.shape->kind == Kind::variant)
             field.numbers = static_cast<std::uint32_t>(field.shape->fields.size());
         first_free = field.number + field.numbers;
-        if (field.shape->coding != Coding::enumerated) continue;
-        field.enum_bit = message.enums + 1;  // the lowest free bit
-        message.enums |= field.enum_bit;
+        if (field.shape->coding != Coding::enumerated && field.shape->kind != Kind::variant)
+            continue;
+        field.required_bit = message.required + 1;  // the lowest free bit
+        message.required |= field.required_bit;
     }
 }
 

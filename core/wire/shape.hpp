@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 namespace quorate::wire {
@@ -13,12 +14,12 @@ struct Shape;
 
 struct Field {
     const Shape* shape = nullptr;
-    std::size_t offset = 0;      // in its struct, in bytes
-    std::uint32_t number = 0;    // in its message; 0: not written
-    std::uint32_t numbers = 1;   // how many it takes: for a variant, one for each alternative
-    std::uint64_t fresh = 0;     // its default, for a number; all else is empty by default
-    std::uint64_t skipped = 0;   // the value that adds nothing to a digest
-    std::uint64_t enum_bit = 0;  // of an enum: its own bit in Shape::enums
+    std::size_t offset = 0;          // in its struct, in bytes
+    std::uint32_t number = 0;        // in its message; 0: not written
+    std::uint32_t numbers = 1;       // how many it takes: for a variant, one for each alternative
+    std::uint64_t fresh = 0;         // its default, for a number; all else is empty by default
+    std::uint64_t skipped = 0;       // the value that adds nothing to a digest
+    std::uint64_t required_bit = 0;  // of an enum or a variant: its own bit in Shape::required
     // Set for a message that is left out when this returns true.
     bool (*is_absent)(const void* value) = nullptr;
 };
@@ -61,8 +62,9 @@ struct Shape {
     std::vector<Field> fields;
     // For a message: the same fields in the order of their numbers, with those of inlined structs.
     std::vector<Field> wire;
-    std::uint64_t enums = 0;   // enum_bit of all its enums: none may be absent
-    bool is_born_zero = true;  // all its numbers are zero by default
+    std::uint64_t required = 0;  // required_bit of all its fields: none of those may be absent
+    std::optional<std::size_t> unknown_at;  // the offset of its UnknownFields, if it has some
+    bool is_born_zero = true;               // all its numbers are zero by default
     bool is_inlined = false;
 
     // For an optional, a list or a map: the shape of its elements. A variant has its shapes in

@@ -26,6 +26,7 @@
 //   take-over                           on servers: gives up the acceptors that an agent misses
 //   adopt N · undo N · interrupt N      starts `quorate adopt apply` or `undo` there, or kills it
 //   upgrade N|all A.B.C                 another etcd, in a new pod · downgrade A.B (enabled)
+//   build N LEVEL                       from its next start, that agent has this feature level
 //   settle                              faults end; then steady, within ten minutes
 //   expect steady within 60s
 //   expect parked within 60s [TEXT]     an agent parks, and its reason contains TEXT
@@ -35,6 +36,7 @@
 //   expect nothing set-aside
 //   expect epoch N · expect voters N · expect no leader · expect writes
 //   expect release N A.B.C              this release serves there
+//   expect feature-level N              the record has this one
 //   expect agreed A.B                   the members agreed on this cluster version
 //   expect disarmed                     no CORRUPT alarm stands, and no agent doubts the content
 //   expect room                         the same for NOSPACE
@@ -195,6 +197,9 @@ class Runner {
             return resize(verb, *number(words[1]));
         } else if (verb == "upgrade" || verb == "downgrade" || verb == "convert") {
             return release(words);
+        } else if (verb == "build" && words.size() == 3 && replica(words, 1) && number(words[2])) {
+            world_->agents[*replica(words, 1)]->install_build(
+                {static_cast<std::uint32_t>(*number(words[2]))});
         } else if (verb == "take-over" && !world_->has_host()) {
             return world_->servers.give_up() ? "" : "no agent misses a majority";
         } else if (verb == "adopt" && config_.adopts && world_->has_host()) {
@@ -409,6 +414,10 @@ class Runner {
             return world_->store.record && world_->store.record->epoch.value == *n
                        ? ""
                        : "the record does not have this epoch";
+        if (what == "feature-level" && n)
+            return world_->store.record && world_->store.record->feature_level.value == *n
+                       ? ""
+                       : "the record does not have this feature level";
         if (what == "operation") return operation(words);
         if (what == "release") return runs_release(words);
         if (what == "agreed") return agreed(value);

@@ -55,6 +55,7 @@ Settings Agent::settings() const {
     settings.quota = Bytes{world_.config.quota_mib << 20};
     settings.backs_up = world_.config.backs_up;
     settings.generation = generation_;
+    settings.feature_level = installed_build_;
     if (flaw_ == GenerationFlaw::unreadable) settings.generation_failure = "its file is damaged";
     if (world_.config.begins_with_data) settings.begins_with = "restore of the first snapshot";
     return settings;

@@ -74,6 +74,7 @@ class Agent final : private PartOfWorld,
     // How far its wall clock is ahead of the world's. Read once in a life [adapters/clock
     // EventClock].
     void set_wall(Span ahead) { wall_ = ahead; }
+    void install_build(FeatureLevel level) { installed_build_ = level; }  // for its next life
     // How far its clock moves while the world's moves by a million. A clock that stands still moves
     // a little, or nothing would ever be due.
     static constexpr std::int64_t usual_pace = 1'000'000;
@@ -246,7 +247,8 @@ class Agent final : private PartOfWorld,
     Instant stood_until_;  // by the world's clock
     Instant paced_since_;  // by the world's clock, when its clock was `ahead_` of it
     std::uint64_t life_ = 0;
-    Version etcd_;            // the release that this life found installed
+    Version etcd_;  // the release that this life found installed
+    FeatureLevel installed_build_;
     OperationId generation_;  // that this life has started with
     GenerationFlaw flaw_ = GenerationFlaw::none;
     HealthChecked health_;

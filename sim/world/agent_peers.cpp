@@ -120,6 +120,7 @@ void Agent::write_report(PeerReport& report) {
     report.record = founded_record(state().facts);
     report.reach = reach_so_far();
     report.sync_time = posted_syncs_ ? std::optional(posted_syncs_->median) : std::nullopt;
+    report.feature_level = state().facts.settings.feature_level;
     report.first_served = first_served_of(state().facts, own_);
     report.content = own_finding(state(), now());
     report.others.clear();

@@ -72,6 +72,9 @@ class Drawer {
         value = *rc::gen::resize(12, rc::gen::container<std::string>(character));
     }
 
+    // Only whole fields of protobuf can be there, and only the reader puts them there.
+    void fill(UnknownFields&) {}
+
     // The number of an observation that this release does not know.
     void fill(UnknownObservation& value) {
         value.tag = *rc::gen::inRange<std::uint32_t>(1000, 1U << 28);

@@ -276,6 +276,29 @@ TEST_F(SignedRecord, OfEachReleaseIsStillAccepted) {
     EXPECT_GT(releases, 0);
 }
 
+// A newer build has added a field to each part.
+const char* const newer_record = R"({"stage": "formed", "site": {"name": "east"},
+  "replicas": [{"ordinal": 0, "claim": "holding", "high_water": {"term": "3", "bytes": "9"}},
+               {"ordinal": 1, "claim": "holding", "weight": 2}],
+  "rebuild": {"survivor": 1, "by": "a"},
+  "operation": {"stage": "open", "rollout": {"pace": "slow"}}})";
+
+TEST_F(SignedRecord, KeepsTheFieldsOfANewerBuild) {
+    ClusterRecord record = Seal().open(newer_record, "record").value().value();
+    record.replicas[Ordinal{0}].high_water.term = Term{4};
+    const std::string text = *seal_.close(record);
+    for (const char* field : {R"("name": "east")", R"("bytes": "9")", R"("weight": 2)",
+                              R"("by": "a")", R"("pace": "slow")", R"("term": "4")"})
+        EXPECT_NE(text.find(field), std::string::npos) << field << " in " << text;
+    EXPECT_EQ(record, read(text));
+}
+
+TEST_F(SignedRecord, LosesANewerFieldWithThePartThatHadIt) {
+    ClusterRecord record = Seal().open(newer_record, "record").value().value();
+    record.replicas[Ordinal{1}] = {};
+    EXPECT_EQ(seal_.close(record)->find("weight"), std::string::npos);
+}
+
 TEST_F(SignedRecord, MayLoseItsLastLineEnd) {
     std::string text = *seal_.close(record_);
     text.pop_back();

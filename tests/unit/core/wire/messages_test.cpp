@@ -5,6 +5,7 @@
 #include <string>
 
 #include "core/wire/command.hpp"
+#include "core/wire/consensus.hpp"
 #include "core/wire/decision.hpp"
 #include "core/wire/digest.hpp"
 #include "core/wire/entry.hpp"
@@ -220,7 +221,8 @@ TEST(WireRecord, ReadsAsPeopleExpect) {
  ],
  "fence": "0",
  "home": "",
- "is_from_copy": false
+ "is_from_copy": false,
+ "given_up": []
 }
 )");
 }
@@ -253,7 +255,6 @@ TEST(WireRecord, ItsFieldsMayBeLeftOut) {
 }
 
 TEST(WireRecord, WhatIsNotUnderstoodIsRefusedWithItsReason) {
-    EXPECT_EQ(WhyNot(R"({"stage": "formed", "colour": 1})"), "colour: Cannot find field.");
     EXPECT_EQ(WhyNot(R"({"revision": "1"})"), "the stage field is missing or invalid");
     EXPECT_EQ(WhyNot(R"({"stage": 99})"), "the stage field is missing or invalid");
     EXPECT_EQ(WhyNot(R"({"stage": "formed", "replicas": [{"ordinal": 2}]})"),
@@ -265,6 +266,59 @@ TEST(WireRecord, WhatIsNotUnderstoodIsRefusedWithItsReason) {
     EXPECT_NE(WhyNot("{"), "");
     EXPECT_NE(WhyNot(""), "");
     EXPECT_NE(WhyNot("[]"), "");
+}
+
+TEST(WireRecord, ANewerFormatIsRefusedByName) {
+    EXPECT_EQ(WhyNot(R"({"format": 2, "stage": {"of": "another kind"}})"),
+              "it has format 2, and this Quorate reads only format 1");
+}
+
+TEST(WireRecord, AnOperationOfAnUnknownKindIsNotTakenForARestore) {
+    EXPECT_EQ(WhyNot(R"({"stage": "formed", "operation": {"stage": "open", "repaint": {}}})"),
+              "a stage, or the kind of the operation, is missing or unknown");
+}
+
+// The bytes that a newer build would write, with one more field in every struct that may get one.
+consensus::Acceptor AcceptorOfANewerBuild() {
+    const UnknownFields later{Field(90, "later")};
+    consensus::Acceptor acceptor;
+    consensus::SharedState& state = acceptor.accepted.emplace().state;
+    ClusterRecord& record = state.record.emplace(test::record());
+    record.rebuild = Rebuild{{}, {}, {}, "", false, later};
+    record.operation = Operation{{}, {}, {}, "", "", Rollout{.unknown = later}, later};
+    acceptor.unknown = acceptor.accepted->unknown = state.unknown = record.unknown = later;
+    state.servers[Ordinal{1}].unknown = record.replicas[Ordinal{1}].unknown = later;
+    return acceptor;
+}
+
+TEST(WireConsensus, AnAcceptorKeepsTheFieldsOfANewerBuild) {
+    const consensus::Acceptor newer = AcceptorOfANewerBuild();
+    const auto read = wire::decode_acceptor(wire::encode(newer));
+    EXPECT_TRUE(read.index() == 0 && std::get<0>(read) == newer);
+}
+
+TEST(WireConsensus, APacketKeepsTheNewerFieldsOfTheSharedState) {
+    const consensus::SharedState newer = AcceptorOfANewerBuild().accepted->state;
+    const auto read = wire::decode_body<consensus::ChangeReply>(
+        wire::encode({consensus::ChangeReply{Done{}, newer}}));
+    EXPECT_TRUE(read && read->state == newer);
+}
+
+TEST(WireConsensus, ANewerFieldOfAMessageIsPassedOver) {
+    const std::string hello = Field(19, "\x08\x07" + Field(90, "later"));
+    EXPECT_EQ(wire::decode_body<consensus::Hello>(hello).value_or(consensus::Hello{}).nonce, 7U);
+}
+
+TEST(WireConsensus, AFieldThatWouldBeDroppedFromTheSharedStateIsRefused) {
+    const auto reply_with_lease = [](const std::string& lease) {
+        return wire::decode_packet(Field(24, Field(1, Field(3, lease)) + Field(16, "")));
+    };
+    EXPECT_TRUE(reply_with_lease(""));
+    EXPECT_FALSE(reply_with_lease(Field(90, "later")));
+}
+
+TEST(WireConsensus, AMessageOfAnUnknownKindIsRefused) {
+    EXPECT_FALSE(wire::decode_packet(Field(90, "later")));
 }
 
 TEST(WireRecord, ATextThatIsNotUtf8IsWrittenWithoutIt) {

@@ -41,6 +41,7 @@ class Counter {
             boost::pfr::for_each_field(value, [this](auto& field) { fill(field); });
     }
     void fill(RuleId& value) { value = RuleId::M07; }
+    void fill(UnknownFields&) {}
     void fill(Now& value) {
         Instant at;
         fill(at);

@@ -115,6 +115,24 @@ TEST(WireSchema, HasTheRecordTwice) {
     }
 }
 
+// The builds of feature level 0 include some that refuse an unknown field, also one that is zero.
+TEST(WireSchema, WritesAFieldOfAHigherLevelOnlyWhenItIsUsed) {
+    for (const auto& [name, last_of_level_0] : {std::pair{"ClusterRecordDocument", 15},
+                                                {"ReplicaEntryDocument", 17},
+                                                {"RebuildDocument", 5},
+                                                {"OperationDocument", 5},
+                                                {"Restore", 4},
+                                                {"Rollout", 4},
+                                                {"Downgrade", 2}}) {
+        const Descriptor& document = *test::schema().FindMessageTypeByName(name);
+        for (int i = 0; i < document.field_count(); ++i) {
+            const FieldDescriptor& field = *document.field(i);
+            EXPECT_TRUE(field.number() <= last_of_level_0 || field.has_presence())
+                << field.full_name() << " must be `optional` or a message";
+        }
+    }
+}
+
 // The core's enum counts from 0 and the wire's from 1. Order and names are the same.
 template <class Enum>
 void ExpectTheSameNames(const std::string& message) {
@@ -159,6 +177,7 @@ TEST(WireEnums, AreThoseOfTheCore) {
     ExpectTheSameNames<RetentionPhase>("RetentionPhase");
     ExpectTheSameNames<TuningPhase>("TuningPhase");
     ExpectTheSameNames<DowngradePhase>("DowngradePhase");
+    ExpectTheSameNames<FeaturesPhase>("FeaturesPhase");
     ExpectTheSameNames<ActionKind>("ActionKind");
     ExpectTheSameNames<HashVerdict>("HashVerdict");
 }
