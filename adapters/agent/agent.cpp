@@ -292,7 +292,8 @@ class Agent {
                 .former_data = outbox_.former_data().found(),
                 .backup = backup_ ? backup_->report() : BackupReport(),
                 .problems = std::move(problems),
-                .sync_time = health_.sync_time()};
+                .sync_time = health_.sync_time(),
+                .build = config_.release};
     }
 
     // Only a surplus replica gives up its clients, whatever another agent asks.

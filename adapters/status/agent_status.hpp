@@ -99,6 +99,8 @@ struct AgentReport {
     Compactor compacted_by = Compactor::unknown;
     std::optional<SpaceForecast> forecast = {};
     std::uint32_t snapshot_count = 0;
+    std::string build = {};           // Quorate's version and commit; empty: the build does not say
+    FeatureLevel feature_level = {};  // of that build
 };
 
 struct MemberReport {

@@ -157,7 +157,9 @@ AgentReport agent_report(const State& state, const StatusExtras& extras) {
         .refusal = state.request.refusal,
         .set_aside = set_aside_report(extras.former_data),
         .compacted_by = compactor_of(facts),
-        .snapshot_count = extras.snapshot_count};
+        .snapshot_count = extras.snapshot_count,
+        .build = extras.build,
+        .feature_level = facts.settings.feature_level};
     if (report.quota != Bytes{}) report.forecast = space_forecast(state);
     if (extras.etcd_pid != 0) report.etcd_pid = extras.etcd_pid;
     if (!extras.certificate.advice.empty()) report.certificate = extras.certificate;

@@ -34,6 +34,7 @@ struct StatusExtras {
     std::uint32_t snapshot_count = 0;
     std::optional<std::uint32_t> size_reached = {};  // the desired size last reached in this epoch
     ReplicaEvidence evidence = {};
+    std::string build = {};  // AgentReport::build
 };
 
 // nullopt: before its first event the agent knows nothing, not even its addresses.

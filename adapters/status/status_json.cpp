@@ -204,6 +204,8 @@ struct JsonFields<agent::AgentReport> {
         field("forecast", x.forecast);
         field("snapshot_count", x.snapshot_count);
         field("set_aside", x.set_aside);
+        field("quorate_build", x.build);
+        field("feature_level", x.feature_level);
     }
 };
 

@@ -118,6 +118,17 @@ TEST(Merge, OwnNewsWinOverWhatOthersSaw) {
     EXPECT_EQ(status.phase, Phase::degraded);
 }
 
+TEST(Merge, TheBuildsAreListedOnlyWhileTheyDiffer) {
+    auto answers = test::healthy_agents(3);
+    EXPECT_EQ(render_status(merge({}, answers), Colour::none).find("builds"), std::string::npos);
+    answers[1].self.agent->build = "0.2.0 abcdef12";
+    const std::string text = render_status(merge({}, answers), Colour::none);
+    EXPECT_NE(text.find("  quorate-0, quorate-2: an earlier build, which does not report its "
+                        "version\n  quorate-1: 0.2.0 abcdef12\n"),
+              std::string::npos)
+        << text;
+}
+
 // The program that prints the status can look it up all the same.
 TEST(Merge, AReplicaThatOnePeerCannotLookUpDoesNotResolve) {
     auto answers = test::healthy_agents(3);

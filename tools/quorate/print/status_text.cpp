@@ -1,6 +1,7 @@
 #include "tools/quorate/print/status_text.hpp"
 
 #include <algorithm>
+#include <map>
 
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/base/word_for.hpp"
@@ -218,6 +219,24 @@ std::string render_downgrade(const agent::ClusterStatus& status) {
            upgrade_to(format->stored) + "\n  to cancel it: " + upgrade_to(format->running) + "\n";
 }
 
+// Empty if all agents that answer run the same build.
+std::string render_builds(const MemberReports& members) {
+    std::map<std::string, std::string> names_by_build;
+    for (const MemberReport& member : members) {
+        if (!member.agent) continue;
+        std::string& names = names_by_build[member.agent->build];
+        names += (names.empty() ? "" : ", ") + member.name;
+    }
+    if (names_by_build.size() < 2) return {};
+    std::string text =
+        "the replicas run different builds of Quorate; the cluster uses what all of them have\n";
+    for (const auto& [build, names] : names_by_build)
+        text += "  " + names + ": " +
+                (build.empty() ? "an earlier build, which does not report its version" : build) +
+                "\n";
+    return text;
+}
+
 }  // namespace
 
 MemberCells cells_of(const MemberReport& member, const MemberReports& all) {
@@ -280,7 +299,7 @@ std::string render_unresolved(const MemberReports& members) {
 }
 
 std::string render_troubles(const agent::ClusterStatus& status) {
-    std::string text = render_downgrade(status);
+    std::string text = render_builds(status.members) + render_downgrade(status);
     for (const MemberReport& member : status.members) {
         if (!member.agent) continue;
         const auto add = [&](const NextStep& trouble) {
