@@ -79,10 +79,10 @@ def programs_and_images():
     return pathlib.Path(cache).parent / "kubeadm"
 
 
-def make_programs_and_images():
+def make_programs_and_images(versions=(OLD, NEW)):
     """It may need the network, which the cases do not have."""
     home = programs_and_images()
-    for version in (OLD, NEW):
+    for version in versions:
         if not (home / version / "bin/kubeadm").exists():
             run("micromamba", "create", "--yes", "--quiet", "--no-deps", "--override-channels", "--channel",
                 "conda-forge", "--prefix", home / version,
@@ -93,7 +93,7 @@ def make_programs_and_images():
         etcd = etcd_of(release)
         script += f"cp {etcd} {etcd}utl $tree/bin; image etcd:{etcd.parent.name}-0 $tree [] etcd-{release}.tar;"
     script += "ln -s usr/lib usr/lib64 $tree;"
-    for version in (OLD, NEW):
+    for version in versions:
         for name in COMPONENTS.values():
             script += (f"rm $tree/bin/*; ln -s /opt/kubernetes/{version}/bin/{name} $tree/bin;"
                        f"image {name}:v{version} $tree [] {name}-{version}.tar;")
@@ -326,12 +326,12 @@ class WithKubeadm(unittest.TestCase):
         until("the informer", lambda: self.client.acknowledged <= self.client.seen)
 
 
-def main():
+def main(versions=(OLD, NEW)):
     if not all((shutil.which("micromamba"), shutil.which("containerd"), built_etcd("3.5"), built_etcd("3.6"))):
         print("needs micromamba, tools/setup --kube and tools/etcd-versions ci")
         sys.exit(77)
     if os.getpid() != 1:
-        make_programs_and_images()
+        make_programs_and_images(versions)
     systemd_test.main()
 
 

@@ -6,15 +6,21 @@ test('chart', python, args: [files('chart_test.py'), source_root], env: quiet, s
 test('etcd-chart', python, args: [files('etcd_chart_test.py'), source_root], env: quiet, suite: 'deploy', timeout: 120)
 test('vcluster-chart', find_program('/usr/bin/python3'), args: [files('vcluster_chart_test.py'), source_root], env: quiet, suite: 'deploy', timeout: 120)
 test('alerts', python, args: [files('alerts_test.py'), source_root], env: quiet, suite: 'deploy', timeout: 120)
-test('release', python, args: [files('release_test.py'), source_root, quorate], depends: [quorate, quorate_sim],
+test('release', python, args: [files('release_test.py'), source_root, quorate, 'Release'], depends: [quorate, quorate_sim],
   env: quiet, suite: 'deploy', timeout: 600)
+test('release-twice', python, args: [files('release_test.py'), source_root, quorate, 'SecondRelease'],
+  depends: [quorate, quorate_sim], env: quiet, suite: ['deploy', 'long'], timeout: 600)
 test('distributions', python, args: [files('distributions_test.py'), source_root, quorate], depends: quorate,
   env: quiet, suite: 'deploy', timeout: 600)
-test('k3s', python, args: [files('k3s_test.py'), source_root, quorate], depends: [quorate, quorate_sim],
-  env: quiet, suite: ['deploy', 'long'], timeout: 3000)
-test('systemd', python, args: [files('systemd_test.py'), source_root, quorate], depends: [quorate, quorate_sim],
-  env: quiet, suite: ['deploy', 'long'], timeout: 1500)
-test('adoption', python, args: [files('adoption_test.py'), source_root, quorate], depends: [quorate, quorate_sim],
-  env: quiet, suite: ['deploy', 'long'], timeout: 3000)
-test('kubeadm', python, args: [files('kubeadm_test.py'), source_root, quorate], depends: [quorate, quorate_sim],
-  env: quiet, suite: ['deploy', 'long'], timeout: 7200)
+
+# On machines that boot systemd. `--full` takes the three cases that installed_test.py names.
+test('installed', python, args: [files('installed_test.py'), source_root, quorate], depends: [quorate, quorate_sim],
+  env: quiet, suite: 'deploy', timeout: 900,
+  priority: 4)  # it takes longest, and waits for most of its time
+foreach name, shards : {'k3s': 1, 'systemd': 1, 'adoption': 2, 'kubeadm': 3}
+  foreach shard : range(shards)
+    test(shards == 1 ? name : '@0@-@1@'.format(name, shard + 1), python, args: [files(name + '_test.py'), source_root, quorate],
+      depends: [quorate, quorate_sim], env: {'PYTHONDONTWRITEBYTECODE': '1', 'QUORATE_SHARD': f'@shard@/@shards@'},
+      suite: ['deploy', 'long'], timeout: 3000)
+  endforeach
+endforeach

@@ -1,10 +1,9 @@
 #!/usr/bin/env python3
 """The files that tools/release makes: the same bytes twice, and the archive and the package each run a cluster.
 
-usage: release_test.py ROOT QUORATE
+usage: release_test.py ROOT QUORATE [CASE...]
 """
 
-import concurrent.futures
 import os
 import pathlib
 import random
@@ -33,19 +32,25 @@ def free_port_base():
     return random.choice([base for base in range(5000, 9000, 10) if used.isdisjoint(range(base, base + 10))])
 
 
+def make_release(folder, *more, umask=0o022):
+    run(ROOT / "tools/release", "--build", BUILD, "--etcd", ETCD, "--etcd", "3.5", *more, folder, umask=umask)
+
+
+class SecondRelease(unittest.TestCase):
+    def test_two_runs_give_the_same_bytes(self):
+        path = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        make_release(path / "one")
+        make_release(path / "two", umask=0o077)
+        self.assertEqual((path / "one/SHA256SUMS").read_text(), (path / "two/SHA256SUMS").read_text())
+
+
 class Release(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.path = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
-
-        def make(name, umask, more):
-            run(ROOT / "tools/release", "--build", BUILD, "--etcd", ETCD, "--etcd", "3.5", *more, cls.path / name,
-                umask=umask)
-
         for key in ("release", "stranger"):
             run("ssh-keygen", "-t", "ed25519", "-N", "", "-f", cls.path / key)
-        with concurrent.futures.ThreadPoolExecutor() as pool:
-            list(pool.map(make, ("one", "two"), (0o022, 0o077), ((), ("--sign", cls.path / "release"))))
+        make_release(cls.path / "one", "--sign", cls.path / "release")
 
     def setUp(self):
         self.here = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
@@ -79,16 +84,13 @@ class Release(unittest.TestCase):
         mapped = pathlib.Path(f"/proc/{agent}/maps").read_text()
         return set(map(pathlib.Path, re.findall(r" (/.*\.so[.\d]*)$", mapped, re.MULTILINE)))
 
-    def test_two_runs_give_the_same_bytes(self):
-        self.assertEqual(self.file("SHA256SUMS").read_text(), (self.path / "two/SHA256SUMS").read_text())
-
     def test_packed_files_do_not_carry_the_time_of_the_run(self):
         listed = run("dpkg-deb", "--contents", self.file("quorate_*.deb")) + run("tar", "-tvf", self.file("quorate-[0-9]*.tgz"))
         self.assertNotIn(time.strftime(" %Y-%m-%d "), listed)
 
     def test_every_file_has_a_checksum(self):
         checked = run("sha256sum", "--check", "SHA256SUMS", cwd=self.path / "one")
-        self.assertCountEqual([*re.findall(r"(.*): ", checked), "SHA256SUMS"], os.listdir(self.path / "one"))
+        self.assertCountEqual([*re.findall(r"(.*): ", checked), "SHA256SUMS", "SHA256SUMS.sig"], os.listdir(self.path / "one"))
 
     def test_the_manual_accepts_only_the_signed_checksums_with_the_right_key(self):
         (line,) = re.findall(r"^    (ssh-keygen .*)", (ROOT / "docs/install.md").read_text(), re.MULTILINE)
@@ -96,7 +98,7 @@ class Release(unittest.TestCase):
         def is_accepted(key, added):
             (self.here / "release.pub").write_text((self.path / f"{key}.pub").read_text())
             for name, more in (("SHA256SUMS", added), ("SHA256SUMS.sig", "")):
-                (self.here / name).write_text((self.path / "two" / name).read_text() + more)
+                (self.here / name).write_text((self.path / "one" / name).read_text() + more)
             return subprocess.run(["bash", "-c", line], cwd=self.here, capture_output=True).returncode == 0
 
         self.assertEqual([is_accepted("release", ""), is_accepted("stranger", ""), is_accepted("release", "x")],
@@ -188,4 +190,4 @@ if __name__ == "__main__":
     if ETCD is None:
         print("no etcd with its tools is built here; tools/etcd-versions 3.6 builds one")
         sys.exit(77)
-    unittest.main(argv=sys.argv[:1])
+    unittest.main(argv=[sys.argv[0], *sys.argv[3:]])

@@ -5,7 +5,7 @@ usage: systemd_test.py ROOT QUORATE
 
 A machine is a container of systemd-nspawn with this system's programs, a disk of its own and one
 link to a bridge. It needs root and `tools/setup --systemd`. All processes, mounts and networks end
-with this program.
+with this program. With QUORATE_SHARD=0/3, 1/3 or 2/3, it runs a third of the cases of each class.
 """
 
 import concurrent.futures
@@ -462,6 +462,12 @@ def make_network():
     run("sh", "-ec", script)
 
 
+class ShardLoader(unittest.TestLoader):
+    def getTestCaseNames(self, case_class):
+        shard, shards = map(int, os.environ.get("QUORATE_SHARD", "0/1").split("/"))
+        return super().getTestCaseNames(case_class)[shard::shards]
+
+
 def main():
     """Runs the cases of the program that was started, in namespaces of their own."""
     global PACKAGE
@@ -477,7 +483,7 @@ def main():
     with tempfile.TemporaryDirectory() as release:
         run(ROOT / "tools/release", "--build", BUILD, "--etcd", etcd, "--etcd", older_etcd, release)
         (PACKAGE,) = pathlib.Path(release).glob("quorate_*.deb")
-        unittest.main(argv=[sys.argv[0], "--verbose", *sys.argv[3:]])
+        unittest.main(argv=[sys.argv[0], "--verbose", *sys.argv[3:]], testLoader=ShardLoader())
 
 
 if __name__ == "__main__":

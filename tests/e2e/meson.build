@@ -47,20 +47,60 @@ e2e_tests = executable('e2e',
   link_with: [e2e_support, adapters_agent, adapters_sql],
   dependencies: [gtest_main_light, json, threads])
 
+# Cases that only `tools/test --long` runs, each with the cases of `--full` that prove the same.
+proven_elsewhere = {
+  'Damage.ADeletedVolumeIsFilledAgainAlsoThatOfReplicaZero': 'Returning.AServerThatLosesItsDirectoryIsReplacedAlsoTheFirst',
+  'Damage.AMissingWalWithItsDbKeptIsSetAside': 'Health.DeletedDataComesBackFromTheOthers',
+  'Damage.ATruncatedDbIsSetAside': 'Promise.AnUnusableDatabaseIsKeptByteForByte',
+  'Damage.AnEtcdDirectoryEmptiedUnderARunningEtcdIsFilledAgain': 'Health.ANewMemberDoesNotWaitForTheCrashesOfTheFormerOne',
+  'Damage.ValueBytesChangedInsideTheDbAreFoundByComparison': 'Large.AVoterWhoseAgentHangsHashesItsOwnContent',
+  'Death.AKilledEtcdIsStartedAgain': 'Journals.AReportNamesAKillWhileTheClusterRunsAndAfterItStopped',
+  'Death.AllKilledAtOnceComeBackWithEverything': 'Death.UpAndAllKilledThenUpAgain',
+  'Etcd/Snapshots.*/v3_5': 'the same cases on 3.4, 3.6 and 3.7',
+  'Etcd/SnapshotsOfOneRelease.AreFollowedByEveryChange/*': 'BackupOfAgents.GoesOnWithTheNextLeaderAndBringsEverythingBack',
+  'Forecast.NamesThePrefixThatGrows': 'Forecast.NamesTheControlPlaneThatGrows',
+  'Forming.OneReplicaForms': 'each case with one replica',
+  'From/Migration.EveryRevisionOfKineStaysWhileClientsWrite/MariaDB': 'the same case from PostgreSQL, and Of/Servers.* of tests/contract/migration',
+  'Journals.ADeletedOneIsBegunAnew': 'Journals.OneDeletedUnderARunningAgentGoesOnAfterWhatItKnows',
+  'Journals.ATornTailIsCut': 'JournalFiles.ATornTailIsCutThere, and Journals.ADamagedOneIsSetAsideWithAReason',
+  'Journals.AnotherReplicasOneIsSetAside': 'JournalFiles.AnotherOwnersJournalIsSetAside, and Promise.ACloneOfAnotherReplicasVolumeIsSetAside',
+  'Outliving.TenKillsOfAllAgentsRestartNoEtcdAndFailNoRequest': 'the step kill-agents of the test history',
+  'Peers.RememberEachOtherThroughADeathAndAWipedVolume': 'Discontinuity.AVolumeRolledBackWithinOneStartIsFoundByAPeersMemory',
+  'PublicCases.EtcdOperator1051*': 'Health.AuthenticationGetsTheUserOfTheAgents, and Snapshots.OfFilesNeedNoUserOfEtcd',
+  'PublicCases.Kubernetes89595*': 'SnapshotsOfOneRelease.BringBackAClusterThatLostAllItsVolumes',
+  'PublicCases.Omni3300*': 'SnapshotsOfOneRelease.AreBegunWithAgainAfterAKill',
+  'PublicCases.Rancher42472OnlyThePlannedContentIsRestored': 'RightBackup.IsTheOneThatWasPlanned',
+  'Scaling.GrowsByLearnersFromOneToFiveAndShrinksAgain': 'Scaling.RetainedVolumesAreSetAsideAndNeverJoinAgain, and Scaling.AStuckLearnerDoesNotBlockAnotherOne',
+  'Scaling.ThreeToOneInOneStep': 'Task.ScaleRemovesMembersAndKeepsAllWrites',
+  'Space.ADatabaseFullOfOldRevisionsGetsRoomAgain': 'Space.AFullDatabaseGetsRoomWhileAMemberStaysAway',
+}
+
+# `--full` takes each other case once, a quarter of them on each of four releases. Where etcd itself differs between
+# releases, the suite xv tests each of them.
+foreach shard : range(8)
+  release = ['3.4', '3.5', '3.6', '3.7'][shard % 4]
+  test(f'e2e-@release@-@shard@', e2e_tests,
+    suite: 'e2e',
+    args: '--gtest_filter=-Upgrade*:Long*:' + ':'.join(proven_elsewhere.keys()),
+    env: {'QUORATE_E2E_ETCD': release, 'QUORATE_BINARY': quorate.full_path(),
+      'GTEST_TOTAL_SHARDS': '8', 'GTEST_SHARD_INDEX': shard.to_string()},
+    depends: quorate,
+    priority: 1,  # the short programs below fill the gaps at the end
+    timeout: 1500)
+endforeach
+
 # Every case on every supported etcd: Debian's own, the newest of each line, and the releases below the membership
-# boundary. `--full` takes each case once, a quarter of them on each of the first four releases. `tools/test
-# --long` takes all. Where etcd itself differs between releases, the suite xv tests each of them.
-foreach release, short : {'3.4': 0, '3.5': 1, '3.6': 2, '3.7': 3, '3.5.23': -1, '3.6.10': -1}
-  foreach part : range(8)
-    test('e2e-@0@-@1@'.format(release, part), e2e_tests,
-      suite: part % 4 == short ? ['e2e'] : ['e2e', 'long'],
+# boundary.
+foreach release : ['3.4', '3.5', '3.6', '3.7', '3.5.23', '3.6.10']
+  foreach shard : range(4)
+    test(f'e2e-@shard@-on-@release@', e2e_tests,
+      suite: ['e2e', 'long'],
       args: '--gtest_filter=-Upgrade*:Long*',
       env: {'QUORATE_E2E_ETCD': release, 'QUORATE_BINARY': quorate.full_path(),
-        'GTEST_TOTAL_SHARDS': '8', 'GTEST_SHARD_INDEX': part.to_string()},
+        'GTEST_TOTAL_SHARDS': '4', 'GTEST_SHARD_INDEX': shard.to_string()},
       depends: quorate,
-      is_parallel: true,
-      priority: 1,  # the short programs below fill the gaps at the end
-      timeout: 1500)
+      priority: 1,
+      timeout: 3000)
   endforeach
 endforeach
 
@@ -85,34 +125,40 @@ test('e2e-tenants', executable('tenants', 'tenants_test.cpp',
 
 # What takes long, and is proven in other ways as well.
 foreach name, cases : {'long': 'Long*:-Long/Migration*', 'migration-faults': 'Long/Migration*'}
-  test('e2e-' + name, e2e_tests,
-    suite: ['e2e', 'long'],
-    args: '--gtest_filter=' + cases,
-    env: {'QUORATE_E2E_ETCD': '3.6', 'QUORATE_BINARY': quorate.full_path()},
-    depends: quorate,
-    timeout: 5400)
+  foreach shard : range(4)
+    test(f'e2e-@name@-@shard@', e2e_tests,
+      suite: ['e2e', 'long'],
+      args: '--gtest_filter=' + cases,
+      env: {'QUORATE_E2E_ETCD': '3.6', 'QUORATE_BINARY': quorate.full_path(),
+        'GTEST_TOTAL_SHARDS': '4', 'GTEST_SHARD_INDEX': shard.to_string()},
+      depends: quorate,
+      timeout: 5400)
+  endforeach
 endforeach
 
-# These go from one release to the next, so they need several.
-test('e2e-upgrade', e2e_tests,
-  suite: 'e2e',
-  args: '--gtest_filter=Upgrade*',
-  env: {'QUORATE_BINARY': quorate.full_path()},
-  depends: quorate,
-  is_parallel: true,
-  priority: 2,  # it takes longest
-  timeout: 1500)
+# These go from one release to the next, so they need several. Only `--long` builds the old release of 3.5.
+# Upgrade.MembersThatTheDatabaseMarksAsRemovedReach36 also takes all members from 3.5 to 3.6 at once.
+long_upgrades = 'UpgradeFromOldRelease.*:Upgrade.AllAtOnceFrom35To36'
+foreach name, cases : {'upgrade': 'Upgrade*-' + long_upgrades, 'upgrade-long': long_upgrades}
+  test('e2e-' + name, e2e_tests,
+    suite: name == 'upgrade' ? ['e2e'] : ['e2e', 'long'],
+    args: '--gtest_filter=' + cases,
+    env: {'QUORATE_BINARY': quorate.full_path()},
+    depends: quorate,
+    priority: 2,  # it takes longest
+    timeout: 1500)
+endforeach
 
 # The rolling restart of `set`, `upgrade` and the CA rotation.
 rollout_tests = executable('rollout', 'rollout_test.cpp',
   include_directories: root, link_with: [e2e_support, adapters_pki], dependencies: [gtest_main_light, json, threads])
-foreach name, cases : {'rollout': '-Long*', 'rollout-long': 'Long*'}
-  test('e2e-' + name, rollout_tests,
-    suite: cases == 'Long*' ? ['e2e', 'long'] : ['e2e'],
-    args: '--gtest_filter=' + cases,
-    env: {'QUORATE_E2E_ETCD': '3.6', 'QUORATE_BINARY': quorate.full_path()},
-    depends: quorate,
-    timeout: 5400)
+rollout_env = {'QUORATE_E2E_ETCD': '3.6', 'QUORATE_BINARY': quorate.full_path()}
+test('e2e-rollout', rollout_tests, suite: 'e2e', args: '--gtest_filter=-Long*', env: rollout_env, depends: quorate,
+  timeout: 5400)
+foreach shard : range(3)
+  test(f'e2e-rollout-long-@shard@', rollout_tests, suite: ['e2e', 'long'], args: '--gtest_filter=Long*',
+    env: rollout_env + {'GTEST_TOTAL_SHARDS': '3', 'GTEST_SHARD_INDEX': shard.to_string()}, depends: quorate,
+    priority: 1, timeout: 5400)
 endforeach
 
 # Users, v2 keys and logs on every path by which data moves.

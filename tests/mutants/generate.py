@@ -181,6 +181,7 @@ def main():
     if touched != set(sources):
         raise Wrong("tests/mutants/meson.build names other sources than the mutants change: "
                     + " ".join(sorted(touched ^ set(sources))))
+    folder.mkdir(exist_ok=True)
     for path in sources:
         text = mutated(path, (root / path).read_text(), mutants)
         (folder / path.replace("/", "_")).write_text(text)

@@ -1,5 +1,5 @@
 # Seeded mistakes, and the runner that must find each. Built only on demand: `ninja tests/mutants/quorate-mutants`, or
-# by a run of suite `mutants`. See docs/development/simulator.md.
+# by `tools/test --long mutants`. See docs/development/simulator.md.
 mutant_files = files('membership.mutants', 'evidence.mutants', 'identity.mutants', 'recovery.mutants', 'authority.mutants', 'process.mutants', 'alarms.mutants', 'content.mutants', 'progress.mutants', 'simulator.mutants', 'oracles.mutants', 'tables.mutants', 'operations.mutants', 'consensus.mutants', 'lock_out.mutants', 'kubeadm.mutants', 'space.mutants')
 
 # The files that mutants change. generate.py fails if this list is not exact.
@@ -74,7 +74,13 @@ quorate_mutants = executable('quorate-mutants', 'main.cpp', 'runner.cpp', mutant
   include_directories: root, link_whole: [core_mutated, lifecycles_mutated, consensus_mutated, sim_mutated], link_with: sim_lib,
   build_by_default: false, dependencies: optimized)
 
+# Without a compiler: each mutant still fits the sources, so the change that moves its place also repairs it.
+test('mutants_fit', python,
+  args: [files('generate.py'), meson.project_source_root(), meson.current_build_dir() / 'fitted', mutant_files, '--',
+    mutated_sources],
+  suite: 'mutants')
+
 test('mutants', quorate_mutants,
   args: ['--scenarios', meson.project_source_root() / 'scenarios', '--jobs', '2',
     '--killers', meson.current_source_dir() / 'killers.txt'],
-  suite: 'mutants', timeout: 600)
+  suite: ['mutants', 'long'], timeout: 600)

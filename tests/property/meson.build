@@ -18,8 +18,12 @@ boundaries_env = {'QUORATE_SCENARIOS': meson.project_source_root() / 'scenarios'
   'QUORATE_BOUNDARY_WAIVERS': meson.current_source_dir() / 'boundary_waivers.txt'}
 test('sim_boundaries', sim_tests, args: '--gtest_filter=' + boundaries, env: boundaries_env,
   suite: 'property', priority: 1, timeout: 900)
-test('sim_boundary_pairs', sim_tests, args: '--gtest_filter=' + pairs, env: boundaries_env,
-  suite: ['property', 'long'], timeout: 10800)
+# Four parts of the long run, each with a shard for each of two cores.
+foreach shard : range(8)
+  test('sim_boundary_pairs-@0@-@1@'.format(shard / 2 + 1, shard % 2), sim_tests, args: '--gtest_filter=' + pairs,
+    env: boundaries_env + {'GTEST_TOTAL_SHARDS': '8', 'GTEST_SHARD_INDEX': shard.to_string()},
+    suite: ['property', 'long'], timeout: 3600)
+endforeach
 
 test('sim', sim_tests, args: '--gtest_filter=-Lives.*:LongLives.*:' + boundaries + ':' + pairs, env: boundaries_env,
   suite: 'property', timeout: 900)

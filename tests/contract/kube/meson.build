@@ -1,7 +1,7 @@
 api_server = static_library('api_server', 'api_server.cpp', include_directories: root,
   link_with: [test_etcd, adapters_kube], dependencies: gtest_main)
 
-test('kube', executable('kube_test', 'backup_key_test.cpp', 'client_test.cpp', 'conditions_test.cpp', 'events_test.cpp', 'store_test.cpp',
+test('kube_client', executable('kube_test', 'backup_key_test.cpp', 'client_test.cpp', 'conditions_test.cpp', 'events_test.cpp', 'store_test.cpp',
   'watch_test.cpp',
   include_directories: root, override_options: together,
   link_with: api_server,

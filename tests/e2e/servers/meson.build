@@ -12,17 +12,31 @@ servers_tests = executable('servers',
   link_with: [e2e_support, adapters_server_place],
   dependencies: [gtest_main_light, gmock, json, threads])
 
+# This case does not apply to etcd 3.4, which one of the two shards runs.
+with_etcdutl = 'ClaimsOfServers.FailWhileARestoreWouldLackEtcdutl'
 foreach part : range(2)
-  test('e2e-servers-@0@'.format(part), servers_tests, suite: 'e2e', args: '--gtest_filter=-Long*',
+  test('e2e-servers-@0@'.format(part), servers_tests, suite: 'e2e', args: '--gtest_filter=-Long*:' + with_etcdutl,
     env: {'QUORATE_E2E_ETCD': ['3.4', '3.6'][part], 'QUORATE_BINARY': quorate.full_path(),
       'GTEST_TOTAL_SHARDS': '2', 'GTEST_SHARD_INDEX': part.to_string()},
     depends: quorate, priority: 1, timeout: 1500)
 endforeach
 
+# In this split both sides take writes, and one side must stop when the network heals.
+split = 'LongFailingServers.StopWhenTheyWereGivenUpAndKeepTheirData'
+test('e2e-servers-chosen', servers_tests, suite: 'e2e', args: f'--gtest_filter=@split@:@with_etcdutl@',
+  env: {'QUORATE_E2E_ETCD': '3.6', 'QUORATE_BINARY': quorate.full_path()}, depends: quorate, timeout: 900)
+
+foreach shard : range(4)
+  test(f'e2e-servers-long-@shard@', servers_tests, suite: ['e2e', 'long'],
+    env: {'QUORATE_E2E_ETCD': '3.6', 'QUORATE_BINARY': quorate.full_path(),
+      'GTEST_TOTAL_SHARDS': '4', 'GTEST_SHARD_INDEX': shard.to_string()},
+    depends: quorate, timeout: 5400)
+endforeach
+
 # Each release of etcd resolves the names of its peers in its own way.
-foreach release : ['3.4', '3.5', '3.6', '3.7']
-  test('e2e-servers-all-' + release, servers_tests, suite: ['e2e', 'long'],
-    args: release == '3.6' ? [] : ['--gtest_filter=*Addresses*:*Ipv6*:*Upgrade*:*Patroni*:*WithoutTls*'],
+foreach release : ['3.4', '3.5', '3.7']
+  test('e2e-servers-on-' + release, servers_tests, suite: ['e2e', 'long'],
+    args: '--gtest_filter=*Addresses*:*Ipv6*:*Upgrade*:*Patroni*:*WithoutTls*',
     env: {'QUORATE_E2E_ETCD': release, 'QUORATE_BINARY': quorate.full_path()},
     depends: quorate, timeout: 5400)
 endforeach
