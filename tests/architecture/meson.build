@@ -39,6 +39,9 @@ test('bites', python, args: [files('bites_test.py'), core_dump, source_root, com
   env: quiet, suite: ['architecture', 'short'], timeout: 300)
 
 if get_option('product')
+  test('parts', python, args: [files('../../tools/parts'), 'check', meson.project_build_root()],
+    env: quiet, suite: ['architecture', 'short'])
+
   # Reads exported files, so it needs the journal's adapter. Core and replay are those of the product.
   test('golden_journals', executable('golden_journals', 'golden_journals_test.cpp',
     include_directories: root, link_with: [adapters_journal, replay_lib], dependencies: gtest_main),
