@@ -33,9 +33,9 @@ constexpr std::uint32_t page_size_max = 1024 << 14;  // the range in which bbolt
 
 // A sound tree over 2^40 records is about ten pages deep. A deeper tree means damaged pages.
 constexpr int depth_max = 64;
-// A leaf is larger than a page only when it holds one large value. etcd limits requests to 1.5 MB
-// by default.
-constexpr std::uint64_t page_span_max = std::uint64_t{256} << 20;
+// bbolt splits no leaf of up to four values, however large they are (node.go splitTwo). A damaged
+// size must not take all memory, so the elements of a larger page have to confirm its size.
+constexpr std::uint64_t page_span_usual = std::uint64_t{256} << 20;
 
 struct Meta {
     std::uint32_t page_size = 0;
@@ -163,6 +163,16 @@ class Page {
     std::size_t size() const { return image_.size(); }
     std::uint16_t flags() const { return load_le16(image_.substr(8)); }
     std::size_t count() const { return load_le16(image_.substr(10)); }
+
+    // Where the last value of a leaf ends, which may be beyond the image. 0: the image does not
+    // say.
+    std::uint64_t end_of_values() const {
+        const std::size_t end = page_header_size + count() * element_size;
+        if (flags() != leaf_page || count() == 0 || end > image_.size()) return 0;
+        const std::uint64_t at = end - element_size;
+        const std::string_view raw = image_.substr(at, element_size);
+        return at + load_le32(raw.substr(4)) + load_le32(raw.substr(8)) + load_le32(raw.substr(12));
+    }
 
     // nullopt when the element points outside the page.
     std::optional<Element> leaf_element(std::size_t i) const {
@@ -315,7 +325,8 @@ class Walk {
         if (load_le64(image) != id) return damaged(id, "has the wrong page ID");
         const std::uint64_t size =
             (std::uint64_t{load_le32(std::string_view(image).substr(12))} + 1) * meta_.page_size;
-        if (size > page_span_max) return damaged(id, "has an invalid size");
+        if (size > page_span_usual && size > Page(image).end_of_values() + meta_.page_size)
+            return damaged(id, "has an invalid size");
         if (id * meta_.page_size + size > file_.size()) {
             return damaged(id, "extends past the end of the file");
         }

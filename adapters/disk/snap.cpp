@@ -16,8 +16,10 @@ namespace quorate::disk {
 namespace fs = std::filesystem;
 namespace {
 
-// The v2 store as JSON and a ConfState: a few kilobytes unless clients write through API v2.
-constexpr std::uint64_t snap_size_max = std::uint64_t{256} << 20;
+// The v2 store as JSON and a ConfState: a few kilobytes unless clients write through API v2. etcd
+// reads a file of any size [v3.7.1 snap/snapshotter.go Read]; this is the most data that it
+// recommends for a member.
+constexpr std::uint64_t snap_size_max = std::uint64_t{8} << 30;
 
 std::string hex16(std::uint64_t value) {
     std::array<char, 17> digits{};

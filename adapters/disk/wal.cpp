@@ -30,9 +30,14 @@ constexpr std::uint64_t conf_change_entry = 1;  // raftpb.EntryConfChange
 constexpr std::size_t frame_size = 8;
 constexpr std::size_t sector_size = 512;
 
-// etcd 3.4 stops at a longer record. 3.5.7 treats it as a torn tail, wherever it is, and truncates
-// all that follows. No entry is so large (--max-request-bytes is 1.5 MB), so it is damage.
-constexpr std::uint64_t record_size_max = std::uint64_t{10} << 20;
+// From 3.5 on, only its file limits a record [etcd v3.5.6 wal/decoder.go decodeRecord]. But etcd
+// takes a damaged length for a torn tail, wherever it is, and truncates all that follows. So the
+// record itself has to confirm a length above the request size that etcd recommends at most.
+constexpr std::uint64_t record_size_usual = std::uint64_t{10} << 20;
+// A record holds one request, and gRPC delivers none of 4 GiB.
+constexpr std::uint64_t record_size_max = std::uint64_t{1} << 32;
+// A record's type, its checksum and the length of its data, each with a tag.
+constexpr std::size_t record_head_max = 2 + 6 + 6;
 
 struct SegmentName {
     std::uint64_t sequence = 0;
@@ -77,6 +82,24 @@ bool holds_empty_sector(std::string_view body, std::uint64_t offset) {
     return false;
 }
 
+// The size of the record that begins with `head`, by the length of its data, which is its last
+// field. nullopt: no record with data begins like this.
+std::optional<std::uint64_t> size_by_head(std::string_view head) {
+    std::size_t at = 0;
+    std::uint64_t value = 0;
+    for (const char tag : {'\x08', '\x10', '\x1a'}) {
+        if (at == head.size() || head[at++] != tag) return std::nullopt;
+        value = 0;
+        for (unsigned shift = 0;; shift += 7) {
+            if (at == head.size() || shift >= 64) return std::nullopt;
+            const std::uint64_t byte = byte_of(head[at++]);
+            value |= (byte & 0x7F) << shift;
+            if (byte < 0x80) break;
+        }
+    }
+    return at + value;
+}
+
 // One segment as a stream of frames.
 class Segment {
   public:
@@ -97,7 +120,11 @@ class Segment {
         if (length == 0) return Next::end;  // preallocated space
         const std::uint64_t size = length & 0x00FF'FFFF'FFFF'FFFF;
         const std::uint64_t padding = length >> 63 != 0 ? length >> 56 & 7 : 0;
-        if (size > record_size_max) return refused("a WAL record has an invalid length", place());
+        if (size > record_size_usual) {
+            if (!QUORATE_TRY(may_have_size(size)))
+                return refused("a WAL record has an invalid length", place());
+            if (after_ + size + padding > file_.size()) return Next::torn;
+        }
         auto body = QUORATE_TRY(take(size + padding));
         if (body.size() < size + padding) return Next::torn;
         body_ = body;
@@ -118,6 +145,17 @@ class Segment {
     static constexpr std::size_t chunk = std::size_t{256} << 10;
 
     explicit Segment(File file) : file_(std::move(file)) {}
+
+    // Whether the record after the length that was just taken confirms it, or was torn before it
+    // could.
+    Result<bool> may_have_size(std::uint64_t size) const {
+        if (size > record_size_max) return false;
+        const std::uint64_t sectors = (after_ + record_head_max + sector_size - 1) / sector_size;
+        std::string head(sectors * sector_size - after_, '\0');
+        const std::size_t got = QUORATE_TRY(file_.read_at(after_, head));
+        return got < record_head_max || size_by_head(head) == size ||
+               disk::holds_empty_sector(head, after_);
+    }
 
     // The next `size` bytes, fewer at the end of the file.
     Result<std::string_view> take(std::size_t size) {
@@ -265,12 +303,13 @@ class Folder {
     // overwrote the tail), or follows a snapshot that the member received.
     std::string place_entry(LogPosition position) {
         const std::uint64_t index = position.index.value;
-        const LogIndex reset =
-            facts_.snapshots.empty() ? LogIndex{} : facts_.snapshots.back().index;
         if (facts_.first_index.value == 0) {
             facts_.first_index = position.index;
         } else if (index > facts_.last.index.value + 1) {
-            if (index != reset.value + 1) return gap(index);
+            // The member may have crashed before it committed a newer snapshot. etcd ignores that
+            // one [v3.7.1 wal/wal.go ValidSnapshotEntries].
+            if (std::ranges::count(facts_.snapshots, LogIndex{index - 1}, &LogPosition::index) == 0)
+                return gap(index);
             facts_.first_index = position.index;
         }
         facts_.first_index = std::min(facts_.first_index, position.index);

@@ -18,8 +18,9 @@ namespace {
 
 constexpr std::size_t frame_alignment = 8;  // also the size of a frame's length
 constexpr std::size_t disk_block = 4096;
-// etcd begins a new segment after 64 MB, at the end of a batch of entries.
-constexpr std::uint64_t segment_bytes_max = std::uint64_t{1} << 30;
+// etcd begins a new segment after 64 MB, at the end of a batch of entries. With a raised
+// --max-request-bytes, one entry can have 2 GiB.
+constexpr std::uint64_t segment_bytes_max = std::uint64_t{4} << 30;
 // The checksum does not cover a record's type. A hard state that is taken for an entry has a
 // member ID where the term should be.
 constexpr std::uint64_t term_max = std::uint64_t{1} << 40;

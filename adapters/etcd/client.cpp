@@ -597,15 +597,19 @@ Answer<std::vector<StoredKey>> Client::range(const std::string& first, const std
     request.set_key(first);
     request.set_range_end(last + '\0');
     request.set_limit(limit);
-    return then<std::vector<StoredKey>>(
-        call(*wire_->link, methods::range, request, deadline_after(deadline)),
-        [](const auto& response) {
-            std::vector<StoredKey> found;
-            for (const pb::KeyValue& one : response.kvs())
-                found.push_back({one.key(), one.value(), one.lease(),
-                                 Revision{one.create_revision()}, Revision{one.mod_revision()}});
-            return found;
-        });
+    const gpr_timespec until = deadline_after(deadline);
+    auto answer = call(*wire_->link, methods::range, request, until);
+    // A caller can ask for fewer keys when an answer is too large, but not for less than one.
+    if (const auto* refusal = std::get_if<Refused>(&answer);
+        limit == 1 && refusal != nullptr && refusal->refusal == Refusal::not_possible)
+        answer = call(*wire_->link->another(Link::AnswerSize::any), methods::range, request, until);
+    return then<std::vector<StoredKey>>(std::move(answer), [](const auto& response) {
+        std::vector<StoredKey> found;
+        for (const pb::KeyValue& one : response.kvs())
+            found.push_back({one.key(), one.value(), one.lease(), Revision{one.create_revision()},
+                             Revision{one.mod_revision()}});
+        return found;
+    });
 }
 
 Answer<bool> Client::compare_and_put(const std::vector<StoredKey>& keys, Span deadline) {

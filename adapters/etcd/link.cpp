@@ -25,9 +25,9 @@ gpr_timespec from_now(Span span, gpr_timespec like) {
     return gpr_time_add(gpr_now(like.clock_type), gpr_time_from_micros(span.us, GPR_TIMESPAN));
 }
 
-grpc::ChannelArguments channel_arguments() {
+grpc::ChannelArguments channel_arguments(Link::AnswerSize size) {
     grpc::ChannelArguments arguments;
-    arguments.SetMaxReceiveMessageSize(message_size_max);
+    arguments.SetMaxReceiveMessageSize(size == Link::AnswerSize::any ? -1 : message_size_max);
     // etcd is never behind a proxy. A proxy in the environment is for other programs.
     arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
     arguments.SetInt(GRPC_ARG_SERVICE_CONFIG_DISABLE_RESOLUTION, 1);
@@ -142,10 +142,11 @@ Result<std::unique_ptr<Link>> Link::create(Url url, std::optional<Tls> tls, std:
     return link;
 }
 
-std::unique_ptr<Link> Link::another() {
+std::unique_ptr<Link> Link::another(AnswerSize size) {
     std::unique_ptr<Link> link(new Link(url_, tls_, address_, login_));
     const std::lock_guard lock(mutex_);
-    link->channel_ = connect(channel_.allowed);
+    link->answer_size_ = size;
+    link->channel_ = link->connect(channel_.allowed);
     link->stamps_ = stamps_;
     link->of_files_ = of_files_;
     // A login for each check of a connection would keep a slow member too busy to answer.
@@ -165,7 +166,7 @@ Result<Link::Channel> Link::connect_by_files() {
 }
 
 Link::Channel Link::connect(Credentials allowed) const {
-    grpc::ChannelArguments arguments = channel_arguments();
+    grpc::ChannelArguments arguments = channel_arguments(answer_size_);
     Url place = url_;
     if (!address_.empty()) {
         arguments.SetSslTargetNameOverride(url_.host);

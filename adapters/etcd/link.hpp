@@ -52,8 +52,10 @@ class Link {
     const Url& url() const { return url_; }
     const std::optional<Tls>& tls() const { return tls_; }
 
+    // `any` is for one value, whose size only etcd's --max-request-bytes limits.
+    enum class AnswerSize { bounded, any };
     // A link to the same member with the credentials now in use, and a connection of its own.
-    std::unique_ptr<Link> another();
+    std::unique_ptr<Link> another(AnswerSize size = AnswerSize::bounded);
 
     // `method`: the full path, "/etcdserverpb.KV/Range". Fails fast: a call to a member that cannot
     // be reached is refused; it does not wait for the member.
@@ -119,6 +121,7 @@ class Link {
     const std::optional<Tls> tls_;
     const std::string address_;
     const std::optional<Login> login_;
+    AnswerSize answer_size_ = AnswerSize::bounded;
     std::mutex mutex_;
     std::optional<std::string> token_;  // of the last login; empty: authentication was off
     Logins logins_;

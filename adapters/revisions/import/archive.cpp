@@ -39,7 +39,8 @@ namespace fs = std::filesystem;
 
 constexpr std::size_t head_size = 512;  // enough to recognize all formats
 constexpr int depth_max = 3;            // of one file in another
-constexpr std::size_t value_max = 64 << 20;
+// Members send each other no more [etcd v3.7.1 rafthttp/msg_codec.go readBytesLimit].
+constexpr std::size_t value_max = 512 << 20;
 constexpr std::string_view sqlite_magic = "SQLite format 3";
 constexpr std::string_view sqlite_log_magic = "\x37\x7F\x06";  // and a byte for the byte order
 constexpr std::string_view bbolt_magic = "\xED\xDA\x0C\xED";
@@ -352,7 +353,7 @@ class Archive final : public Reader {
         QUORATE_TRY(search_.size.add_decompressed(content.size()));
         if (file_) return file_->write(content);
         if (text_.size() + content.size() > value_max)
-            return damaged("contains a value larger than 64 MiB: " + name_);
+            return damaged("contains a value larger than 512 MiB: " + name_);
         text_ += content;
         return {};
     }

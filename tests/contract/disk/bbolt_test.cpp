@@ -51,7 +51,7 @@ std::string leaf(const std::vector<Item>& items, bool shared = false) {
 }
 std::string inline_bucket(const std::string& page) { return std::string(header_size, '\0') + page; }
 
-std::string meta(std::uint64_t id) {
+std::string meta(std::uint64_t id, std::uint64_t pages = 3) {
     std::string page(page_size, '\0');
     put(page, 0, id);
     put<std::uint16_t>(page, 8, 4);
@@ -59,8 +59,8 @@ std::string meta(std::uint64_t id) {
     put<std::uint32_t>(page, 20, 2);
     put(page, 24, page_size);
     put<std::uint64_t>(page, 32, 2);  // the root
-    put<std::uint64_t>(page, 56, 3);  // pages
-    put(page, 64, id);                // the transaction
+    put(page, 56, pages);
+    put(page, 64, id);  // the transaction
     put(page, 72, fnv1a64(std::string_view(page).substr(16, 56)));
     return page;
 }
@@ -108,6 +108,26 @@ TEST(ForeignDb, WithElementsUponEachOtherIsDamaged) {
     }
     EXPECT_NE(refusal_of(root).find("more elements than the file has room for"), std::string::npos)
         << refusal_of(root);
+}
+
+// A leaf of more than 256 MiB with one value of this size, in a sparse file.
+std::string refusal_of_large_leaf(std::uint32_t value_size) {
+    constexpr std::uint32_t overflow = (256 << 20) / page_size;
+    std::string root = leaf({{0, "a", ""}});
+    put<std::uint64_t>(root, 0, 2);
+    put(root, 12, overflow);
+    put(root, header_size + 12, value_size);
+    const test::TempDir dir;
+    constexpr std::uint64_t pages = 3 + overflow;
+    std::ofstream(dir / "db") << meta(0, pages) << meta(1, pages) << root;
+    std::filesystem::resize_file(dir / "db", pages * page_size);
+    const auto read = read_db(dir / "db");
+    return read ? "" : read.error().what;
+}
+
+TEST(ForeignDb, MayHaveALeafAsLargeAsItsValues) {
+    EXPECT_EQ("", refusal_of_large_leaf(256 << 20));
+    EXPECT_NE(refusal_of_large_leaf(1).find("invalid size"), std::string::npos);
 }
 
 // A larger file takes longer to write, to sync and to start on.

@@ -114,6 +114,16 @@ TEST_F(Wal, ReceivedSnapshotLetsTheLogGoOnBehindIt) {
     EXPECT_THAT(facts().snapshots, ElementsAre(LogPosition{Term{2}, LogIndex{100}}));
 }
 
+TEST_F(Wal, LogGoesOnBehindAnOlderSnapshotIfTheNewestWasNotCommitted) {
+    begin(0);
+    entry(1, 1);
+    snapshot(2, 100);
+    hard_state(2, 100);
+    snapshot(2, 200);
+    entry(2, 101);
+    EXPECT_EQ(facts().last.index, LogIndex{101});
+}
+
 TEST_F(Wal, OldestSegmentMayBePurged) {
     crc_ = 0x12345678;
     begin(4);
@@ -196,6 +206,43 @@ TEST_F(Wal, ReaderStopsAtPreallocatedSpace) {
     write_bytes(path_, bytes_ + std::string(3'000'000, '\0'));
     EXPECT_EQ(facts().last.index, LogIndex{1});
     EXPECT_EQ(facts().torn, "");
+}
+
+// The second of three entries needs a raised --max-request-bytes.
+class LargeEntry : public Wal {
+  protected:
+    LargeEntry() {
+        begin(0);
+        entry(1, 1);
+        start_ = bytes_.size();
+        entry(1, 2, std::string(11 << 20, 'x'));
+        entry(1, 3);
+    }
+
+    std::size_t start_ = 0;  // of its frame
+};
+
+TEST_F(LargeEntry, IsRead) {
+    const WalFacts wal = facts();
+    EXPECT_EQ(wal.last.index, LogIndex{3});
+    EXPECT_EQ(wal.torn, "");
+}
+
+TEST_F(LargeEntry, MayBeTornAnywhere) {
+    for (const std::size_t kept : {start_ + 8, std::size_t{512}, std::size_t{1} << 20})
+        for (const std::size_t file_size : {kept, std::size_t{12} << 20}) {
+            write_bytes(path_, bytes_.substr(0, kept));
+            fs::resize_file(path_, file_size);
+            EXPECT_EQ(facts().torn, path_.string() + " at " + std::to_string(start_)) << kept;
+        }
+}
+
+TEST_F(LargeEntry, WithADamagedLengthIsNoTornTail) {
+    flip_bit(path_, start_ + 3);
+    for (const std::size_t file_size : {bytes_.size(), std::size_t{64'000'000}}) {
+        fs::resize_file(path_, file_size);
+        EXPECT_THAT(fault(), HasSubstr("invalid length"));
+    }
 }
 
 class CommittedWal : public Wal {

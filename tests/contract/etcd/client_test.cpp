@@ -29,6 +29,14 @@ INSTANTIATE_TEST_SUITE_P(Client, Single, testing::Values(Wire::plain, Wire::tls)
                              return std::string(wire.param == Wire::tls ? "Tls" : "Plain");
                          });
 
+TEST(LargeValue, IsReadAloneThoughItExceedsTheBoundOfAnAnswer) {
+    Cluster cluster{{.arguments = {"--max-request-bytes=100000000"}}};
+    Client& client = cluster.at(0).client();
+    const std::string value(std::size_t{65} << 20, 'x');
+    must(client.put("a", value, patience));
+    EXPECT_TRUE(must(client.range("a", "z", 1, patience)).at(0).value == value);
+}
+
 TEST_P(Single, StatusNamesTheMemberAndSaysThatItServes) {
     const auto status = client.status(patience);
     EXPECT_TRUE(status.answers);
