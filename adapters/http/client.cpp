@@ -7,6 +7,8 @@
 #include <utility>
 
 #include "adapters/base/system_ca.hpp"
+#include "adapters/clock/clock.hpp"
+#include "adapters/http/s3_signature.hpp"
 
 namespace quorate::http {
 namespace {
@@ -89,10 +91,27 @@ bool leave_tls_to(CURL* handle, const std::function<void(ssl_ctx_st*)>& by) {
            curl_easy_setopt(handle, CURLOPT_SSL_CTX_DATA, &by) == CURLE_OK;
 }
 
-void sign(CURL* handle, const S3Key& key) {
-    curl_easy_setopt(handle, CURLOPT_AWS_SIGV4, ("aws:amz:" + key.region + ":s3").c_str());
-    curl_easy_setopt(handle, CURLOPT_USERNAME, key.id.c_str());
-    curl_easy_setopt(handle, CURLOPT_PASSWORD, key.secret.c_str());
+// Empty: the URL has no such part, or is invalid, which its transfer then reports.
+std::string part_of(const std::string& url, CURLUPart part) {
+    const std::unique_ptr<CURLU, decltype(&curl_url_cleanup)> parsed(curl_url(), curl_url_cleanup);
+    char* text = nullptr;
+    if (curl_url_set(parsed.get(), CURLUPART_URL, url.c_str(), 0) != CURLUE_OK ||
+        curl_url_get(parsed.get(), part, &text, CURLU_NO_DEFAULT_PORT) != CURLUE_OK)
+        return "";
+    const std::unique_ptr<char, decltype(&curl_free)> owned(text, curl_free);
+    return text;
+}
+
+// libcurl parses the URL, so that the signature covers what libcurl sends.
+std::vector<std::string> signed_headers(const Request& request, const S3Key& key) {
+    const std::string port = part_of(request.url, CURLUPART_PORT);
+    return with_s3_signature(
+        {.method = request.method,
+         .host = part_of(request.url, CURLUPART_HOST) + (port.empty() ? "" : ":" + port),
+         .path = part_of(request.url, CURLUPART_PATH),
+         .query = part_of(request.url, CURLUPART_QUERY),
+         .headers = request.headers},
+        key, clock::wall());
 }
 
 struct PeerCheck {
@@ -153,7 +172,8 @@ Result<Response> fetch(const Request& request, Span deadline) {
 }
 
 Result<Response> Client::fetch(const Request& request, Span deadline) {
-    const Headers headers = list_of(request.headers);
+    const Headers headers =
+        list_of(request.s3 ? signed_headers(request, *request.s3) : request.headers);
     const Headers route = list_of({"::" + request.connect_to});
     Response response;
     char details[CURL_ERROR_SIZE] = "";
@@ -180,7 +200,6 @@ Result<Response> Client::fetch(const Request& request, Span deadline) {
     if (request.tls) identify(raw, *request.tls);
     if (request.secure && !leave_tls_to(raw, request.secure))
         return refused("needs libcurl built with OpenSSL", request.url);
-    if (request.s3) sign(raw, *request.s3);
     if (!request.ca.empty()) curl_easy_setopt(raw, CURLOPT_CAINFO, request.ca.c_str());
     if (!request.proxy.url.empty()) {
         curl_easy_setopt(raw, CURLOPT_PROXY, request.proxy.url.c_str());

@@ -151,6 +151,29 @@ TEST_P(S3Server, IsReachedThroughARedirect) {
     EXPECT_EQ(outcome(check_store(**open_store(url))), "ok");
 }
 
+TEST_P(S3Server, AcceptsTheSignatureForEveryCharacterOfAPrefixOrKey) {
+    std::string characters = "\u00e4%2B";
+    for (char c = ' '; c <= '~'; ++c)
+        if (c != '/') characters += c;
+    std::string prefix = characters;
+    std::erase(prefix, '?');  // a store's URL may have no parameters
+    auto store = *open_store(url + "/" + prefix);
+    ASSERT_EQ(outcome(put(*store, characters, "small")), "ok");
+    EXPECT_EQ(names_of(*store), Names{characters});
+    EXPECT_EQ(get(*store, characters), "small");
+}
+
+// The token of a listing is base64. This redirect adds such a value, out of order and escaped in
+// another way than a signature needs.
+TEST_P(S3Server, AcceptsTheSignatureHoweverAQueryIsSpelled) {
+    const test::ScriptedServer front([&](const test::HttpRequest& request) {
+        return test::HttpAnswer{
+            307, "", {"Location: " + server().url() + request.target + "&a=b%2B%2b/%3d"}};
+    });
+    set("AWS_ENDPOINT_URL", front.url());
+    EXPECT_EQ(listing_of(url), "ok");
+}
+
 TEST_P(S3Server, TakesAKeyThatWasCorrectedMeanwhile) {
     write_secret("AWS_SECRET_ACCESS_KEY", "wrong");
     auto store = *open_store(url);
