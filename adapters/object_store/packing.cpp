@@ -105,7 +105,9 @@ Result<void> Unpacker::write(std::string_view bytes) {
             return refused(
                 std::string("the compressed data is damaged: ") + ZSTD_getErrorName(parts_->wanted),
                 "zstd");
-        full = out.pos == out.size;
+        // At the end of a frame nothing is waiting. A further call would begin the next frame, and
+        // want its header.
+        full = out.pos == out.size && parts_->wanted != 0;
         if (out.pos == 0) continue;
         QUORATE_TRY(parts_->to({parts_->out.data(), out.pos}));
     }

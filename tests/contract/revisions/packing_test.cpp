@@ -2,8 +2,12 @@
 #include "adapters/object_store/packing.hpp"
 
 #include <gtest/gtest.h>
+#include <zlib.h>
+#include <zstd.h>
 
 #include <random>
+
+#include "adapters/object_store/inflater.hpp"
 
 namespace quorate::store {
 namespace {
@@ -53,6 +57,34 @@ TEST(Packing, GivesBackWhatItTookHoweverItIsCut) {
             ASSERT_TRUE(back) << size << ": " << back.error().what;
             EXPECT_TRUE(*back == plain) << size;
         }
+}
+
+// The files of other programs end with their content; those of a Packer end with a table.
+TEST(Packing, TakesAFileOfZstdThatEndsWithAFullBuffer) {
+    const std::size_t buffer = ZSTD_DStreamOutSize();
+    for (const std::size_t size : {buffer - 1, buffer, buffer + 1, 3 * buffer}) {
+        const std::string plain = content(size);
+        std::string file(ZSTD_compressBound(size), '\0');
+        file.resize(ZSTD_compress(file.data(), file.size(), plain.data(), size, 1));
+        for (const std::size_t piece : {std::size_t{1000}, file.size()}) {
+            EXPECT_TRUE(unpacked(file, piece) == plain) << size;
+            EXPECT_FALSE(unpacked(file.substr(0, file.size() - 1), piece)) << size;
+        }
+    }
+}
+
+TEST(Packing, TakesAFileOfZlibThatEndsWithAFullBuffer) {
+    const std::string plain(std::size_t{2} << 20, 'x');
+    std::string file(::compressBound(plain.size()), '\0');
+    uLongf size = file.size();
+    ASSERT_EQ(::compress(reinterpret_cast<Bytef*>(file.data()), &size,
+                         reinterpret_cast<const Bytef*>(plain.data()), plain.size()),
+              Z_OK);
+    std::string text;
+    Inflater inflater(Wrapping::gzip_or_zlib, into(text));
+    EXPECT_TRUE(inflater.write(std::string_view(file).substr(0, size)));
+    EXPECT_TRUE(inflater.finish());
+    EXPECT_TRUE(text == plain);
 }
 
 TEST(Packing, RefusesWhatIsDamagedOrCut) {
