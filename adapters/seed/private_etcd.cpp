@@ -14,6 +14,7 @@
 #include "adapters/clock/clock.hpp"
 #include "adapters/config/etcd_arguments.hpp"
 #include "adapters/process/child.hpp"
+#include "adapters/process/etcd_binary.hpp"
 #include "adapters/revisions/snapshot_writer.hpp"
 #include "adapters/revisions/users.hpp"
 
@@ -126,6 +127,8 @@ etcd::Client& PrivateEtcd::client() { return *parts_->client; }
 void PrivateEtcd::turn() { parts_->run->turn(); }
 
 Result<std::unique_ptr<PrivateEtcd>> PrivateEtcd::start(const Options& options, Span deadline) {
+    // A package manager may have replaced the binary since the agent checked its release.
+    QUORATE_TRY(process::find_etcd(options.program));
     const ReservedPort client_port = QUORATE_TRY(reserve_port());
     const ReservedPort peer_port = QUORATE_TRY(reserve_port());
     const std::string scheme = options.pki ? "https://127.0.0.1:" : "http://127.0.0.1:";

@@ -12,6 +12,7 @@
 #include "adapters/json/reader.hpp"
 #include "adapters/json/text.hpp"
 #include "adapters/machine/file_lock.hpp"
+#include "adapters/process/etcd_binary.hpp"
 #include "adapters/seed/private_etcd.hpp"
 #include "core/rules/revision_jump.hpp"
 
@@ -105,6 +106,8 @@ Result<void> make_restored_data(const PreparationJob& job, const RestorePaths& p
     if (!job.is_beginning && command.keeps_revisions != source.facts.keeps_revisions)
         return refused("was uploaded for another kind of restore", source.facts.title);
     const AuthStep auth = QUORATE_TRY(check_source(job.seed, source));
+    // A package manager may have replaced etcd and its tools since the agent checked their release.
+    QUORATE_TRY(process::find_etcd(job.etcd));
     const fs::path tool = QUORATE_TRY(restore_tool(job.etcd, job.etcd_version));
     QUORATE_TRY(make_directory(paths.scratch));
     const RestoredMember member{paths.scratch / "without-keys.db",

@@ -34,6 +34,10 @@ constexpr UpgradeFloor floors[] = {
 };
 // clang-format on
 
+// The last row names the newest minor release that an agent starts, with any patch. A later one may
+// keep its files in a way that an agent takes for damage, and its data may have no way back.
+constexpr Version newest_known_minor = floors[std::size(floors) - 1].to;
+
 }  // namespace
 
 const VersionRule* begin_of_version_rules() { return std::begin(rules); }
@@ -49,6 +53,11 @@ std::string version_refusal(Version version) {
     if (version < version_floor)
         return "etcd " + to_text(version) + " is older than " + to_text(version_floor) +
                ", the oldest release that does not lose acknowledged writes";
+    if (minor_of(version) > newest_known_minor)
+        return "etcd " + to_text(version) + " is newer than " + minor_text(newest_known_minor) +
+               ", the newest release whose files this Quorate can read; use etcd " +
+               minor_text(newest_known_minor) + ", or a Quorate that supports " +
+               minor_text(version);
     if (has(version, diverges_after_crash))
         return "etcd " + to_text(version) +
                " lets members diverge after a crash (etcd#13766); use 3.5.6 or later";

@@ -296,7 +296,7 @@ std::string difference_of(const MembershipStores& stores) {
 const char* because_of_gate(RuleId rule) {
     switch (static_cast<std::uint16_t>(rule) - static_cast<std::uint16_t>(RuleId::U01)) {
         case 0:
-            return "this etcd release has a bug that loses or corrupts data";
+            return "this etcd release has a bug that loses or corrupts data, or is too new";
         case 1:
             return "the data or the cluster version is newer than the etcd binary";
         case 2:

@@ -1,6 +1,7 @@
 #include "core/rules/checkup/checkup.hpp"
 
 #include <algorithm>
+#include <iterator>
 
 #include "core/rules/etcd_versions.hpp"
 #include "core/rules/membership_repair.hpp"
@@ -135,7 +136,10 @@ void judge_member(const Member& member, bool sees_peer_ports, Checkup& result) {
              "replace the member that differs, then run etcdctl alarm disarm"});
     if (const std::string fault = version_refusal(member.status.version); !fault.empty())
         result.findings.push_back(
-            {"release", name + ": " + fault, "upgrade to the newest patch release"});
+            {"release", name + ": " + fault,
+             minor_of(member.status.version) > std::prev(end_of_upgrade_floors())->to
+                 ? "check it with a newer Quorate"
+                 : "upgrade to the newest patch release"});
     const std::optional<Bytes> quota = member.metrics ? member.metrics->quota : member.quota;
     if (quota) judge_file(member, quota->value, result);
     if (!member.metrics) {

@@ -353,6 +353,12 @@ TEST_F(BadInput, AnEtcdBelowTheFloorIsRefusedWithTheReason) {
     nothing_was_made();
 }
 
+TEST_F(BadInput, AnEtcdOfAnUnknownMinorReleaseIsRefusedWithTheNextStep) {
+    refused(try_up({"--etcd", script("echo 'etcd Version: 3.8.0-alpha.0'")}), usage,
+            {"3.8.0 is newer than 3.7", "use etcd 3.7"});
+    nothing_was_made();
+}
+
 TEST_F(BadInput, NoEtcdInPathIsSaid) {
     const Ran ran = run({"/usr/bin/env", "PATH=/nowhere", quorate_binary(), "up", "--dir", dir,
                          "--port-base", std::to_string(ports.base())});

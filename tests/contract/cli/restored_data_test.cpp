@@ -1,6 +1,7 @@
 // The steps of a restore on the volume of its seed, with a real snapshot and etcd's real tools.
 #include "adapters/seed/restored_data.hpp"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <fstream>
@@ -11,6 +12,7 @@
 #include "adapters/revisions/content.hpp"
 #include "adapters/revisions/snapshot_writer.hpp"
 #include "adapters/seed/consent.hpp"
+#include "adapters/seed/private_etcd.hpp"
 #include "core/rules/revision_jump.hpp"
 #include "tests/support/etcd.hpp"
 #include "tests/support/process.hpp"
@@ -98,6 +100,17 @@ TEST_F(RestoredData, IsNotMadeFromASourceThatChangedAfterItsUpload) {
     ASSERT_TRUE(upload(id));
     std::ofstream(uploads_folder(volume) / folder_name(id) / "snapshot.db", std::ios::app) << "x";
     EXPECT_EQ(prepare().error().kind, FailureKind::refused);
+}
+
+TEST_F(RestoredData, IsNeitherMadeNorOpenedByAnEtcdThatWasReplacedByAnUnknownRelease) {
+    job.etcd = dir / "etcd";
+    ASSERT_TRUE(replace_file(job.etcd, "#!/bin/sh\necho 'etcd Version: 3.8.0'\n"));
+    std::filesystem::permissions(job.etcd, std::filesystem::perms::owner_all);
+    ASSERT_TRUE(upload(id));
+    EXPECT_THAT(prepare().error().what, testing::HasSubstr("3.8.0 is newer"));
+    const auto started =
+        PrivateEtcd::start({job.etcd, dir / "data", job.log, "q-0", std::nullopt}, seconds(30));
+    EXPECT_THAT(started.error().what, testing::HasSubstr("3.8.0 is newer"));
 }
 
 TEST_F(RestoredData, IsNotMadeFromTheUploadOfAnotherOperation) {

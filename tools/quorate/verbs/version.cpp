@@ -1,4 +1,5 @@
 #include <iostream>
+#include <iterator>
 
 #include "core/rules/etcd_versions.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
@@ -9,7 +10,7 @@ void add_version(const Verb& program) {
     const Verb verb = program.add_verb("version", "prints the version");
     verb.runs([]() -> Result<void> {
         std::cout << "quorate " << QUORATE_VERSION << "\nsupports etcd " << to_text(version_floor)
-                  << " or newer\n";
+                  << " to " << minor_text(std::prev(end_of_upgrade_floors())->to) << ".x\n";
         return {};
     });
 }
