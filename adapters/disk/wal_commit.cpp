@@ -42,13 +42,13 @@ std::string framed(const std::string& record) {
     return bytes + record + std::string(padding, '\0');
 }
 
+}  // namespace
+
 // `crc`: of all records before; it then includes this one.
 std::string next_record(std::uint64_t type, const std::string& data, std::uint32_t& crc) {
     crc = wire::crc32c(data, crc);
     return framed(proto_field(1, type) + proto_field(2, crc) + proto_field(3, data));
 }
-
-}  // namespace
 
 std::string proto_field(char number, std::uint64_t value) {
     return static_cast<char>(number << 3 | varint_type) + varint(value);

@@ -23,6 +23,8 @@ Result<void> commit_whole_log(const std::filesystem::path& directory);
 Result<LogIndex> commit_requests(const std::filesystem::path& directory,
                                  const std::vector<std::string>& requests);
 
+std::string next_record(std::uint64_t type, const std::string& data, std::uint32_t& crc);
+
 // One field of a protobuf message, such as a request. `number`: 1 to 15.
 std::string proto_field(char number, std::uint64_t value);
 std::string proto_field(char number, std::string_view bytes);

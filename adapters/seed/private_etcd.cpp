@@ -5,6 +5,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdlib>
 #include <utility>
@@ -17,6 +18,8 @@
 #include "adapters/process/etcd_binary.hpp"
 #include "adapters/revisions/snapshot_writer.hpp"
 #include "adapters/revisions/users.hpp"
+#include "adapters/seed/log_start.hpp"
+#include "core/rules/first_log_index.hpp"
 
 namespace quorate::agent {
 
@@ -114,6 +117,15 @@ tl::unexpected<Failure> ended(const std::string& what, const ChildExit& exit,
     return refused(what + ": " + exit.last_line, writes_to);
 }
 
+// For a member that serves the clients of a former cluster. `member.snapshot` has no keys.
+Result<void> restore_after_former_log(const fs::path& tool, const RestoredMember& member,
+                                      Span deadline) {
+    const LogIndex of_snapshot = QUORATE_TRY(disk::read_db(member.snapshot)).consistent_index;
+    QUORATE_TRY(restore_snapshot(tool, member, deadline));
+    return start_log_at(member.to,
+                        first_log_index(std::max(of_snapshot, member.reached), clock::wall()));
+}
+
 }  // namespace
 
 struct PrivateEtcd::Parts {
@@ -195,7 +207,7 @@ Result<void> restore_compacted(const fs::path& tool, const RestoredMember& membe
                                revisions::ToCompact from, Span deadline) {
     revisions::Compaction compaction(std::move(from));
     QUORATE_TRY(compaction.write_without_keys(member.snapshot));
-    QUORATE_TRY(restore_snapshot(tool, member, deadline));
+    QUORATE_TRY(restore_after_former_log(tool, member, deadline));
     return compaction.add_keys(member.to / "member" / "snap" / "db");
 }
 
@@ -205,7 +217,7 @@ Result<void> restore_by_moving(const fs::path& tool, const RestoredMember& membe
     const auto keys = QUORATE_TRY(
         disk::walk_db_after(db, "key", [&](const auto& record) { without_keys.keep(record); }));
     QUORATE_TRY(without_keys.finish());
-    QUORATE_TRY(restore_snapshot(tool, member, deadline));
+    QUORATE_TRY(restore_after_former_log(tool, member, deadline));
     const fs::path restored = member.to / "member" / "snap" / "db";
     revisions::SnapshotWriter whole(restored, db, keys);
     QUORATE_TRY(disk::walk_db(restored, [&](const auto& record) { whole.keep(record); }));

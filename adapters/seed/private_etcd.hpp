@@ -58,12 +58,14 @@ struct RestoredMember {
     std::string peer_url;
     std::string token;
     AuthStep auth = AuthStep::keep;  // any other step writes `snapshot` anew
+    LogIndex reached = {};           // by the data that this member replaces
 };
 Result<void> restore_snapshot(const std::filesystem::path& tool, const RestoredMember& member,
                               Span deadline);
 
-// The same for a cluster that goes on after a later revision (adapters/revisions/compact.hpp).
-// `member.snapshot` is written for that. The data is not synced yet.
+// The same for a cluster that goes on after a later revision (adapters/revisions/compact.hpp), and
+// after a later raft index (log_start.hpp). `member.snapshot` is written for that. The data is not
+// synced yet.
 Result<void> restore_compacted(const std::filesystem::path& tool, const RestoredMember& member,
                                revisions::ToCompact from, Span deadline);
 

@@ -10,6 +10,7 @@
 #include "adapters/clock/clock.hpp"
 #include "adapters/disk/volume.hpp"
 #include "adapters/disk/wal_commit.hpp"
+#include "adapters/seed/log_start.hpp"
 #include "adapters/seed/private_etcd.hpp"
 #include "core/rules/backup/choice.hpp"
 
@@ -102,15 +103,16 @@ class Rebuilding {
         auto tool = restore_tool(config_.etcd, config_.etcd_version);
         if (!tool) return tl::unexpected(tool.error());
         // A watch that continues from a former revision fails visibly (S8).
-        return restore_compacted(*tool,
-                                 {work() / "without-keys.db", restored(), config_.paths.rebuild_log,
-                                  command_.name, command_.peer_url, command_.token},
-                                 {work() / "snapshot.db",
-                                  Revision{},
-                                  static_cast<std::int64_t>(command_.bump.value),
-                                  {},
-                                  *record},
-                                 deadline_);
+        return restore_compacted(
+            *tool,
+            {work() / "without-keys.db", restored(), config_.paths.rebuild_log, command_.name,
+             command_.peer_url, command_.token, AuthStep::keep, index_reached_on(volume_)},
+            {work() / "snapshot.db",
+             Revision{},
+             static_cast<std::int64_t>(command_.bump.value),
+             {},
+             *record},
+            deadline_);
     }
 
     Result<void> swap() {

@@ -13,6 +13,7 @@
 #include "adapters/json/text.hpp"
 #include "adapters/machine/file_lock.hpp"
 #include "adapters/process/etcd_binary.hpp"
+#include "adapters/seed/log_start.hpp"
 #include "adapters/seed/private_etcd.hpp"
 #include "core/rules/revision_jump.hpp"
 
@@ -116,7 +117,8 @@ Result<void> make_restored_data(const PreparationJob& job, const RestorePaths& p
                                 command.name,
                                 command.peer_url,
                                 command.token,
-                                auth};
+                                auth,
+                                index_reached_on(job.seed.volume)};
     if (!source.facts.keeps_revisions) {
         const std::int64_t jump = revision_jump(clock::wall());
         const Revision served =

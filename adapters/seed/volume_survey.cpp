@@ -103,7 +103,11 @@ Result<LogIndex> see_database(const SurveyedVolume& place, const DataFolder& fol
                       folder.origin};
     for (const ListedMember& member : db->members)
         found.origin.members.push_back(member.id);
-    if (auto seen = see({found, path, {}}); !seen) return tl::unexpected(seen.error());
+    // A learner that has received nothing yet has no data to offer. Each index up to the end of
+    // the log would count as a write that it misses, and a restored log begins at a very high one.
+    const bool is_blank =
+        applied == LogIndex{} && db->key_records == 0 && db->cluster_version.empty();
+    if (!is_blank) QUORATE_TRY(see({found, path, {}}));
 
     auto log = disk::salvage_log(folder.member / "wal", applied);
     if (!log) return tl::unexpected(log.error());

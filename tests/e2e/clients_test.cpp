@@ -43,6 +43,23 @@ struct NamedClients : testing::Test {
     fs::path files_of(const std::string& client) const {
         return cluster.layout().home() / "clients" / client;
     }
+    // So far that a log which begins again at index 1 does not catch up during a test.
+    void advance_log() {
+        for (int write = 0; write < 100; ++write)
+            cluster.put("/other", "x");
+    }
+    // Returns the store.
+    std::string back_up() const {
+        std::string store = "file://" + (dir / "store").string();
+        fs::create_directory(dir / "store");
+        must({"backup", "create", store});
+        return store;
+    }
+    void restore(const std::string& store) const {
+        const auto plan =
+            nlohmann::json::parse(must({"restore", "plan", store, "--output", "json"}));
+        must({"restore", "apply", "--approve", plan["plan_id"]});
+    }
 
     const TempDir dir;
     const fs::path password_file = dir / "password";
@@ -150,14 +167,11 @@ TEST_F(NamedClients, NeverGetMoreRightsThanTheCommandNames) {
 }
 
 TEST_F(NamedClients, CanBePutRightAfterARestore) {
-    const std::string store = "file://" + (dir / "store").string();
-    fs::create_directory(dir / "store");
     must({"client", "add", "k3s"});
-    must({"backup", "create", store});
+    const std::string store = back_up();
     must({"client", "remove", "k3s"});
     must({"client", "add", "shop", "--prefix", "/shop/"});
-    const auto plan = nlohmann::json::parse(must({"restore", "plan", store, "--output", "json"}));
-    must({"restore", "apply", "--approve", plan["plan_id"]});
+    restore(store);
 
     const Ran listed = cluster.command({"client", "list", "--output", "json"});
     const auto clients = nlohmann::json::parse(listed.out);
@@ -170,6 +184,23 @@ TEST_F(NamedClients, CanBePutRightAfterARestore) {
     must({"client", "add", "shop", "--all-keys"});
     must({"client", "remove", "k3s"});
     EXPECT_EQ(as_administrator("etcdctl user list").out, "shop\n");
+}
+
+// Both restores are of one snapshot, which is older than both logins.
+TEST_F(NamedClients, AreToldToLogInAgainAfterEachRestore) {
+    const std::string log_in =
+        "PASSWORD=s3cret\n" + must({"client", "add", "gateway", "--password-file", password_file});
+    must({"auth", "enable"});
+    const std::string store = back_up();
+    for (const char* which : {"first", "second"}) {
+        advance_log();
+        const std::string token = with(log_in, "echo $token >&2").err;
+        restore(store);
+        const Ran answer = with(log_in + "token=" + token, R"(etcd_api kv/range --max-time 30 \
+            --header "Authorization: $token" --data '{"key":"YQ=="}')");
+        ASSERT_NE(answer.out.find("invalid auth token"), std::string::npos)
+            << which << " restore, token " << token << answer.out << answer.err;
+    }
 }
 
 TEST_F(NamedClients, BadInputChangesNothing) {
@@ -224,6 +255,55 @@ TEST_F(LongNamedClients, AnApiServerRunsWithThePrintedFlagsAndAuthentication) {
     ControlPlane kube(dir.path());
     kube.start_api_server(Words(std::istream_iterator<std::string>(line), {}));
     EXPECT_EQ(kube.kubectl({"create", "namespace", "shop"}).status, 0);
+}
+
+// Patroni has its default ttl and retry_timeout, and is neither paused nor restarted.
+struct LongPatroniWithPassword : NamedClients {
+    void SetUp() override {
+        if (Patroni::is_too_old())
+            GTEST_SKIP() << "this etcd needs a newer Patroni in the PATH (docs/servers/clients.md)";
+        const std::string settings =
+            must({"client", "add", "patroni", "--password-file", password_file, "--to",
+                  dir / "etcd", "--group", Patroni::group()});
+        must({"auth", "enable"});
+        advance_log();
+        patroni.start(settings, "ttl: 30, retry_timeout: 10");
+        ASSERT_TRUE(patroni.goes_on_leading()) << patroni.log();
+    }
+    // Patroni leads from its cache for a while, so only its write shows that etcd accepts it.
+    void expect_that_it_goes_on() const {
+        const std::string leader = "/service/pg/leader";
+        ASSERT_EQ(as_administrator("etcdctl del " + leader).status, 0);
+        ASSERT_TRUE(eventually([&] {
+            return as_administrator("etcdctl get --print-value-only " + leader).out == "n1\n";
+        })) << patroni.log();
+        EXPECT_TRUE(patroni.goes_on_leading()) << patroni.log();
+    }
+
+    Patroni patroni{dir / "patroni"};
+};
+
+TEST_F(LongPatroniWithPassword, GoesOnAfterARestore) {
+    restore(back_up());
+    expect_that_it_goes_on();
+}
+
+TEST_F(LongPatroniWithPassword, GoesOnAfterARebuild) {
+    cluster.scale(2);
+    cluster.await_steady(2);
+    cluster.while_dead({1}, [&] { fs::remove_all(cluster.volume(1)); });
+    cluster.await("the loss in the record", [&] {
+        return cluster.record().replicas.find(Ordinal{1})->claim != VolumeClaim::holding;
+    });
+    Ran planned;
+    cluster.await("a plan", [&] {
+        planned = cluster.command({"recover", "plan", "--output", "json"});
+        return planned.status == 0;
+    });
+    must({"recover", "apply", "--approve", nlohmann::json::parse(planned.out)["plan_id"]});
+    cluster.await("the next epoch", [&] { return cluster.record().epoch == Epoch{2}; });
+    cluster.await_steady(2);
+    expect_that_it_goes_on();
 }
 
 // It has the key /a, and the user root with the password of `password_file`.

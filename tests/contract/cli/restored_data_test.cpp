@@ -13,6 +13,7 @@
 #include "adapters/revisions/snapshot_writer.hpp"
 #include "adapters/seed/consent.hpp"
 #include "adapters/seed/private_etcd.hpp"
+#include "adapters/seed/volume_survey.hpp"
 #include "core/rules/revision_jump.hpp"
 #include "tests/support/etcd.hpp"
 #include "tests/support/process.hpp"
@@ -85,6 +86,23 @@ TEST_F(RestoredData, BeginsAboveEarlierRestoresAndRebuildsThatOnlyTheEpochShows)
     ASSERT_TRUE(install());
     const auto content = revisions::read_content(volume.root / "etcd/member/snap/db");
     EXPECT_GT(content.value().revision.value, reached_in_epoch_3);
+}
+
+TEST_F(RestoredData, BeginsItsLogAboveOneThatAClockInTheFutureHasBegun) {
+    identity.high_water = {Term{2}, LogIndex{1ULL << 50}};
+    ASSERT_TRUE(disk::stamp(volume, identity));
+    ASSERT_TRUE(upload(id));
+    ASSERT_TRUE(prepare());
+    ASSERT_TRUE(install());
+    EXPECT_GT(disk::examine(volume)->commit, identity.high_water.index);
+}
+
+// Its distance from the end of a restored log would be added to the revision.
+TEST_F(RestoredData, IsNotSalvagedFromALearnerThatHasReceivedNothing) {
+    write_todays_data(false);
+    const auto survey = survey_volume(
+        {volume, identity.lineage, identity.epoch, {job.etcd, job.etcd_version}, dir / "scratch"});
+    EXPECT_TRUE(survey.value().sources.empty());
 }
 
 TEST_F(RestoredData, ThatWasDiscardedReplacesNothing) {
