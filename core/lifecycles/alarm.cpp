@@ -18,6 +18,9 @@ bool alarms_are_unknown(const State& state) {
     const auto answers = [](const auto& probe) { return probe.second.status.answers; };
     return doubt_is_gone(state) && std::ranges::none_of(state.facts.probes, answers);
 }
+bool alarm_is_known_gone(const State& state) {
+    return doubt_is_gone(state) && !alarms_are_unknown(state);
+}
 bool migration_has_closed_it(const State& state) {
     return has_migration_mark(accused(state.facts));
 }
@@ -96,9 +99,8 @@ constexpr Rule<AlarmState> rules[] = {
           "the CORRUPT alarm is raised for the only member",
           {"restore a snapshot, or, if the member's data is correct, run", ActionKind::disarm_alarm}},
     {K03,  raised,    all_voters_agree,      disarm, disarming, "all voters have the same content and no suspect data is in use; disarms the alarm"},
-    {wait, disarming, alarms_are_unknown},
-    {K05,  disarming, doubt_is_gone,         begin,  clear,     "the alarm is disarmed"},
-    {K06,  disarming, disarming_had_time,    begin,  raised,    "the alarm is still active; compares the members again"},
+    {K05,  disarming, alarm_is_known_gone,   begin,  clear,     "the alarm is disarmed"},
+    {K06,  disarming, disarming_had_time,    begin,  raised,    "no member has reported that the alarm is disarmed; compares the members again once they serve"},
     {wait, parked,    alarms_are_unknown},
     {K07,  parked,    doubt_is_gone,         begin,  clear,     "no member's content is suspect any more"},
     {wait, parked,    migration_has_closed_it},

@@ -58,10 +58,20 @@ TEST(Alarm, DoesNotCountAsDisarmedWhileNoMemberAnswers) {
     State state = test::state();
     for (auto& [ordinal, probe] : state.facts.probes)
         probe.status = {};
+    state.alarm.retry_at = now + seconds(1);
     for (const AlarmPhase phase : {raised, disarming, parked}) {
         state.alarm.phase = phase;
         EXPECT_FALSE(turn_alarm(state));
     }
+}
+
+TEST(Alarm, StopsDisarmingAtTheDeadlineWhenNoMemberAnswers) {
+    State state = compared(alarmed(), HashVerdict::equal);
+    state.alarm = turn_alarm(state)->next;
+    for (auto& [ordinal, probe] : state.facts.probes)
+        probe.status = {};
+    state.now = now + state.facts.settings.policy.command_deadline;
+    EXPECT_EQ("K06 -> raised", moved(turn_alarm(state)));
 }
 
 TEST(Alarm, IsDisarmedWhenAllVotersHoldTheSame) {
