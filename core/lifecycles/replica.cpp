@@ -8,6 +8,7 @@
 #include "core/facts/evidence.hpp"
 #include "core/facts/memory.hpp"
 #include "core/lifecycles/table.hpp"
+#include "core/rules/admission.hpp"
 #include "core/rules/found_etcd.hpp"
 #include "core/rules/intent.hpp"
 #include "core/rules/looking.hpp"
@@ -125,7 +126,8 @@ bool newer_record_refutes_volume(const State& state) {
         own_entry(facts)->nonce_next == state.volume.nonce)
         return false;
     const RecoveryVerdict verdict = recovery_row(facts).verdict;
-    return verdict == RecoveryVerdict::set_aside || verdict == RecoveryVerdict::ask_admission;
+    return verdict == RecoveryVerdict::set_aside || verdict == RecoveryVerdict::ask_admission ||
+           admission_is_in_doubt(facts);
 }
 bool start_is_pointless(const State& state) {
     return state.facts.stop_requested && !departing(state.facts) &&
@@ -451,7 +453,7 @@ constexpr Rule<ReplicaState, View> rules[] = {
     {J01,  claiming,           restore_stops_etcd,            start_over,          examining,          "a restore needs every member to stop; cancels the etcd start"},
     {R35,  claiming,           store_stays_behind,            start_over,          examining,          "the cluster record was rolled back; cancels the etcd start"},
     {R08,  claiming,           record_gives_no_identity,      start_over,          examining,          "the record no longer lists a member for this volume; cancels the etcd start"},
-    {J05,  claiming,           newer_record_refutes_volume,   start_over,          examining,          "a newer record shows that this volume is out of date; cancels the etcd start"},
+    {J05,  claiming,           newer_record_refutes_volume,   start_over,          examining,          "a newer record shows that this volume is out of date, or that its admission may be; cancels the etcd start"},
     {R36,  claiming,           start_is_pointless,            start_over,          examining,          "the agent is stopping; cancels the etcd start"},
 
     {R11,  serving,            refused_data_may_be_moved,     condemn,             setting_aside,      "etcd rejects its own data; sets the data aside"},

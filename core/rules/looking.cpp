@@ -6,6 +6,7 @@
 #include "core/facts/evidence.hpp"
 #include "core/facts/memory.hpp"
 #include "core/facts/sizes.hpp"
+#include "core/rules/admission.hpp"
 #include "core/rules/backoff.hpp"
 #include "core/rules/content.hpp"
 #include "core/rules/intent.hpp"
@@ -18,8 +19,16 @@ bool membership_moves(const State& state) {
            in_flight<PromoteMember>(state) || in_flight<ListMembers>(state);
 }
 
+// The list counts only if it is read after the last member has come back.
+bool learner_needs_list(const State& state) {
+    return state.replica.phase == ReplicaPhase::examining && admission_is_in_doubt(state.facts) &&
+           admission_is_known(state) && state.now >= awake_since(state.facts);
+}
+
 bool wants_list(const State& state) {
-    if (state.lease.phase != LeasePhase::holding || list_is_evidence(state)) return false;
+    const bool holder_needs_list =
+        state.lease.phase == LeasePhase::holding && !list_is_evidence(state);
+    if (!holder_needs_list && !learner_needs_list(state)) return false;
     if (membership_moves(state) || !best_via(state.facts)) return false;
     // A list of another cluster is no evidence, however often it is read, and a member may refuse
     // at once. So the next request waits (S21).

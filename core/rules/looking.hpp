@@ -17,7 +17,7 @@ struct Look {
 };
 
 // The evidence to ask for now:
-//   E01  a linearizable member list, with the lease
+//   E01  a linearizable member list, with the lease, or for a learner whose admission is in doubt
 //   E02  hashes of all voters, beside the leader
 //   E03  how far this volume reaches, when quorum is lost; whether a parked volume is still in use
 //   E04  which replicas to probe

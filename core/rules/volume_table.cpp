@@ -7,6 +7,7 @@
 #include "core/base/names.hpp"
 #include "core/facts/evidence.hpp"
 #include "core/facts/memory.hpp"
+#include "core/rules/admission.hpp"
 #include "core/rules/identity.hpp"
 #include "core/rules/intent.hpp"
 #include "core/rules/looking.hpp"
@@ -462,8 +463,12 @@ bool admission_is_not_applied(const Case& volume) {
     return learner_may_start(volume) && !has_data(volume.state().facts) &&
            !admission_is_known(volume);
 }
-// A parked replica does not wait here: it goes back to examining first, and asks the other agents
-// then.
+// A parked replica does not wait here: it goes back to examining first, and asks the members and
+// the other agents then.
+bool member_list_is_awaited(const Case& volume) {
+    const State& state = volume.state();
+    return state.replica.phase == ReplicaPhase::examining && admission_is_in_doubt(state.facts);
+}
 bool memory_is_awaited(const Case& volume) {
     return etcd_may_start(volume) && volume.state().replica.phase == ReplicaPhase::examining &&
            !peers_have_reported(volume);
@@ -629,6 +634,7 @@ constexpr std::array table{
     row  <nothing_is_left>                 (X27, ask_admission, "there is no data to start from; asks to join as a learner", what_is_left),
     row  <has_another_history>             (X44, set_aside, "the other members went back and have gone on without writes that this volume holds; sets the data aside", both_histories),
     waits<admission_is_not_applied>        ("a member has not yet applied the addition of this learner"),
+    waits<member_list_is_awaited>          ("members may have restarted since this learner was added, and etcd has not listed it since"),
     waits<memory_is_awaited>               ("other agents may have seen newer data than this volume holds"),
     waits<reach_is_awaited>                ("other agents are still reading the last log positions of their volumes"),
     waits<backup_is_unasked>               ("the backup may have newer data than the volumes hold"),

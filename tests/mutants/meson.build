@@ -15,7 +15,7 @@ mutated_core = [
   'core/lifecycles/request.cpp', 'core/lifecycles/restart.cpp', 'core/lifecycles/restore.cpp', 'core/lifecycles/rollout.cpp',
   'core/consensus/acceptor.cpp', 'core/consensus/change.cpp', 'core/consensus/participant.cpp',
   'core/consensus/key_list.cpp', 'core/consensus/lock_out.cpp', 'core/consensus/roster.cpp',
-  'core/rules/server_adoption.cpp', 'core/rules/kubeadm_node.cpp']
+  'core/rules/server_adoption.cpp', 'core/rules/kubeadm_node.cpp', 'core/rules/admission.cpp']
 mutated_sim = [
   'sim/faults/episodes.cpp', 'sim/faults/weather.cpp', 'sim/oracles/commands.cpp', 'sim/oracles/contents.cpp', 'sim/oracles/detection.cpp', 'sim/oracles/identities.cpp',
   'sim/oracles/intents.cpp', 'sim/oracles/knowledge.cpp', 'sim/oracles/oracles.cpp', 'sim/oracles/peace.cpp', 'sim/ports/journal.cpp', 'sim/run/conclude.cpp',

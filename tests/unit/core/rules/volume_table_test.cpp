@@ -858,6 +858,45 @@ TEST(VolumeTable, ALearnerWaitsForProbesThatAreNewerThanItsAdmission) {
     EXPECT_EQ("X28 -> claiming", moved(turn_replica(state)));
 }
 
+void another_member_restarts(State& state) {
+    state.facts.record->replicas[Ordinal{1}].changed_in = state.facts.record->revision;
+}
+void another_member_is_unadopted(State& state) {
+    state.facts.record->replicas[Ordinal{1}].claim = VolumeClaim::foreign;
+}
+void a_start_was_announced(State& state) { own(state).nonce_next = Nonce{5}; }
+void learner_is_listed(State& state) { state.facts.list->members[0].id = own(state).member_id; }
+
+TEST(VolumeTable, ALearnerWaitsToBeListedWhenMembersMayHaveRestarted) {
+    for (const auto since_admission :
+         {another_member_restarts, another_member_is_unadopted, a_start_was_announced}) {
+        State state = admitted();
+        since_admission(state);
+        EXPECT_EQ("none", moved(turn_replica(state))) << "etcd lists the former member";
+        learner_is_listed(state);
+        EXPECT_EQ("X28 -> claiming", moved(turn_replica(state)));
+    }
+}
+
+TEST(VolumeTable, ALearnerDoesNotGoByAListFromBeforeAMemberCameBack) {
+    State state = admitted();
+    another_member_restarts(state);
+    learner_is_listed(state);
+    state.now = state.now + seconds(1);
+    probe(state, 1, serving_status(1));
+    EXPECT_EQ("none", moved(turn_replica(state)));
+}
+
+TEST(VolumeTable, ALearnerIsJudgedAgainWhenANewerRecordShowsARestart) {
+    State state = admitted();
+    state.replica.phase = ReplicaPhase::claiming;
+    state.volume.phase = VolumePhase::announcing;
+    state.volume.nonce = Nonce{5};
+    EXPECT_EQ("none", moved(turn_replica(state)));
+    another_member_restarts(state);
+    EXPECT_EQ("J05 -> examining", moved(turn_replica(state)));
+}
+
 TEST(VolumeTable, ALearnerThatHasDataWaitsForNoMember) {
     State state = admitted();
     own(state).nonce = Nonce{70};
