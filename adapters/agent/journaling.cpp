@@ -6,6 +6,7 @@
 
 #include "adapters/base/reserve.hpp"
 #include "adapters/clock/clock.hpp"
+#include "adapters/formats/journal_state.hpp"
 #include "core/wire/decision.hpp"
 #include "core/wire/digest.hpp"
 #include "core/wire/entry.hpp"
@@ -148,8 +149,10 @@ Journaling::Opened Journaling::continuing(Resumed resumed, const journal::Option
     result.journal->since_snapshot_ = resumed.bytes_since_snapshot;
     const auto& writers = resumed.verdict.writers;
     const bool is_own = (writers.empty() ? "" : writers.back().release) == release;
-    if (resumed.state.seq != EventSeq{} && !is_own)
+    if (resumed.state.seq != EventSeq{} && !is_own) {
+        formats::drop_values_of_former_meaning(resumed.state);
         result.journal->taken_over_ = wire::encode(resumed.state);
+    }
     result.state = std::move(resumed.state);
     return result;
 }

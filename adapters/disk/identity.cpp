@@ -7,6 +7,7 @@
 #include <cstdio>
 
 #include "adapters/disk/checksum.hpp"
+#include "adapters/formats/numbers.hpp"
 #include "core/base/limits.hpp"
 #include "core/base/small_map.hpp"
 #include "core/wire/record.hpp"
@@ -14,7 +15,7 @@
 namespace quorate::disk {
 namespace {
 
-constexpr std::string_view first_line = "quorate-identity 1";
+constexpr std::string_view format_name = "quorate-identity ";
 constexpr std::string_view checksum_name = "checksum ";
 
 std::string hex(std::uint64_t value) {
@@ -66,12 +67,9 @@ std::optional<std::string_view> checked(std::string_view text) {
 
 std::optional<Lines> split(std::string_view body) {
     Lines lines;
-    bool first = true;
     while (!body.empty()) {
         const std::string_view line = body.substr(0, body.find('\n'));
         body.remove_prefix(line.size() + 1);
-        if (first && line != first_line) return std::nullopt;
-        first = false;
         const std::size_t space = line.find(' ');
         if (space == std::string_view::npos) return std::nullopt;
         lines[std::string(line.substr(0, space))] = line.substr(space + 1);
@@ -100,7 +98,7 @@ bool valid_lineage(const Lineage& lineage) {
 }
 
 std::string identity_text(const VolumeIdentity& identity) {
-    std::string text(first_line);
+    std::string text = std::string(format_name) + std::to_string(formats::volume.number);
     text += "\nlineage " + identity.lineage.value;
     text += "\nepoch " + std::to_string(identity.epoch.value);
     text += "\nordinal " + std::to_string(identity.ordinal.value);
@@ -114,9 +112,17 @@ std::string identity_text(const VolumeIdentity& identity) {
     return text + std::string(checksum_name) + hex(wire::crc32c(text)) + "\n";
 }
 
+std::optional<std::uint64_t> format_of_identity(std::string_view text) {
+    if (!text.starts_with(format_name) || !checked(text)) return std::nullopt;
+    std::uint64_t number = 0;
+    const auto [end, error] =
+        std::from_chars(text.data() + format_name.size(), text.data() + text.size(), number);
+    return error == std::errc() && *end == '\n' ? std::optional(number) : std::nullopt;
+}
+
 std::optional<VolumeIdentity> parse_identity(std::string_view text) {
     const auto body = checked(text);
-    if (!body) return std::nullopt;
+    if (!body || format_of_identity(text) != formats::volume.number) return std::nullopt;
     const auto lines = split(*body);
     if (!lines) return std::nullopt;
     VolumeIdentity identity;

@@ -12,7 +12,8 @@
 //     checksum 0a1b2c3d
 //
 // The checksum is CRC-32C of all bytes before its line. Lines with unknown names are ignored, so
-// that a later version may add some. Another number in the first line means another format.
+// that a later version may add some. The number in the first line is the format of the whole
+// volume. That line and the checksum stay in every later format.
 #pragma once
 
 #include <cstddef>
@@ -33,7 +34,10 @@ bool valid_lineage(const Lineage& lineage);
 
 std::string identity_text(const VolumeIdentity& identity);
 
-// nullopt when the text is damaged.
+// The number in the first line; nullopt when the text is damaged.
+std::optional<std::uint64_t> format_of_identity(std::string_view text);
+
+// nullopt when the text is damaged, or has another format.
 std::optional<VolumeIdentity> parse_identity(std::string_view text);
 
 }  // namespace quorate::disk

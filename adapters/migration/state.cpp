@@ -1,8 +1,10 @@
 #include "adapters/migration/state.hpp"
 
 #include "adapters/base/files.hpp"
+#include "adapters/formats/numbers.hpp"
 #include "adapters/json/codec.hpp"
 #include "adapters/json/text.hpp"
+#include "adapters/json/unknown_fields.hpp"
 #include "adapters/machine/file_lock.hpp"
 
 namespace quorate {
@@ -92,12 +94,19 @@ struct JsonFields<migration::MigrationClaim> {
 namespace quorate::migration {
 namespace {
 
+constexpr std::uint64_t migration_file_max = 32 << 20;
+
+std::string migration_file_text(const nlohmann::json& fields) {
+    return json_line(with_number(fields, formats::migration_state)) + "\n";
+}
+
 // A field that cannot be read gets its default. For the field `needed` that would be wrong, such as
 // the phase in which nothing has changed.
 template <class T>
 Result<T> parse_migration_file(const std::string& text, const std::filesystem::path& file,
                                const char* needed) {
     const nlohmann::json json = json_in(text);
+    QUORATE_TRY(refuse_newer(formats::migration_state, formats::number_in_json(json), file));
     T value = decoded<T>(json);
     if (json.contains(needed) && json.at(needed) == encoded(value).at(needed)) return value;
     return refused(
@@ -109,8 +118,7 @@ Result<T> parse_migration_file(const std::string& text, const std::filesystem::p
 template <class T>
 Result<std::optional<T>> read_migration_file(const std::filesystem::path& file,
                                              const char* needed) {
-    constexpr std::uint64_t size_max = 32 << 20;
-    const auto text = QUORATE_TRY(read_file(file, size_max));
+    const auto text = QUORATE_TRY(read_file(file, migration_file_max));
     if (!text) return std::optional<T>();
     return std::optional(QUORATE_TRY(parse_migration_file<T>(*text, file, needed)));
 }
@@ -126,7 +134,14 @@ Result<std::optional<MigrationState>> MigrationFiles::read_state() const {
 }
 
 Result<void> MigrationFiles::write_state(const MigrationState& now) const {
-    return replace_file(state(), json_line(encoded(now)) + "\n");
+    const nlohmann::json stored =
+        json_in(read_file(state(), migration_file_max).value_or(std::nullopt).value_or(""));
+    QUORATE_TRY(refuse_newer(formats::migration_state, formats::number_in_json(stored), state()));
+    const auto before = decoded<MigrationState>(stored);
+    // The unknown fields of an earlier migration say nothing about this one.
+    if (before.token != now.token) return replace_file(state(), migration_file_text(encoded(now)));
+    return replace_file(
+        state(), migration_file_text(with_unknown_fields(encoded(now), {stored, encoded(before)})));
 }
 
 Result<std::optional<MigrationRequest>> MigrationFiles::read_request() const {
@@ -135,7 +150,7 @@ Result<std::optional<MigrationRequest>> MigrationFiles::read_request() const {
 
 Result<void> MigrationFiles::submit(const MigrationRequest& asked) const {
     const auto lock = QUORATE_TRY(lock_request(*this));
-    return replace_file(request(), json_line(encoded(asked)) + "\n");
+    return replace_file(request(), migration_file_text(encoded(asked)));
 }
 
 Result<void> MigrationFiles::retire(OperationId id) const {
@@ -153,7 +168,7 @@ Result<MigrationClaim> parse_claim(const std::string& text, const std::filesyste
     return parse_migration_file<MigrationClaim>(text, file, "phase");
 }
 
-std::string claim_text(const MigrationClaim& claim) { return json_line(encoded(claim)) + "\n"; }
+std::string claim_text(const MigrationClaim& claim) { return migration_file_text(encoded(claim)); }
 
 bool may_be_closed(const MigrationState& state) {
     return state.phase == MigrationPhase::closing || state.phase == MigrationPhase::switching ||

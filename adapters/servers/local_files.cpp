@@ -7,8 +7,10 @@
 #include "adapters/base/file_stamps.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/sha256.hpp"
+#include "adapters/formats/numbers.hpp"
 #include "adapters/json/codec.hpp"
 #include "adapters/json/text.hpp"
+#include "adapters/json/unknown_fields.hpp"
 #include "adapters/peer/trust.hpp"
 #include "adapters/servers/network.hpp"
 #include "core/base/limits.hpp"
@@ -128,6 +130,14 @@ std::string checksum_of(std::string_view bytes) {
     return digest.finish();
 }
 
+// Keeps the fields of the present file that this release does not know.
+template <class Written>
+Result<void> rewrite_file(const std::filesystem::path& file, nlohmann::json next) {
+    const nlohmann::json stored = json_in(read_file(file).value_or(std::nullopt).value_or(""));
+    next = with_unknown_fields(std::move(next), {stored, encoded(decoded<Written>(stored))});
+    return replace_file(file, json_lines(next) + "\n");
+}
+
 // Empty, so that no key is trusted, if the file is missing or damaged.
 consensus::KeyList read_key_list(const std::filesystem::path& file) {
     const std::string text = read_file(file).value_or(std::nullopt).value_or("");
@@ -163,7 +173,7 @@ Result<void> write_local_server(const machine::Layout& layout, const LocalServer
     WrittenServer written{server};
     for (const auto& [replica, address] : server.addresses)
         written.addresses.push_back({replica, address});
-    return replace_file(layout.server(), json_lines(encoded(written)) + "\n");
+    return rewrite_file<WrittenServer>(layout.server(), encoded(written));
 }
 
 Result<std::optional<consensus::Acceptor>> read_acceptor(const machine::Layout& layout) {
@@ -188,7 +198,7 @@ Result<void> write_key_list(const machine::Layout& layout, const consensus::Acce
     WrittenKeyList written{{}, list->admissions};
     for (const auto& [replica, key] : list->keys)
         written.keys.push_back({replica, key.value});
-    return replace_file(layout.key_list(), json_lines(encoded(written)) + "\n");
+    return rewrite_file<WrittenKeyList>(layout.key_list(), encoded(written));
 }
 
 bool is_of_listed_server(const std::string& address, const consensus::Addresses& known,
@@ -243,14 +253,22 @@ Result<std::optional<Membership>> read_membership(const std::filesystem::path& c
     if (config_dir.empty()) return std::nullopt;
     const auto text = QUORATE_TRY(read_file(membership_file(config_dir)));
     if (!text) return std::nullopt;
-    return QUORATE_TRY(decoded_strictly<Membership>(json_in(*text), membership_file(config_dir),
-                                                    step_for_damaged_file));
+    const nlohmann::json json = json_in(*text);
+    QUORATE_TRY(refuse_newer(formats::config_directory, formats::number_in_json(json),
+                             membership_file(config_dir)));
+    return QUORATE_TRY(
+        decoded_strictly<Membership>(json, membership_file(config_dir), step_for_damaged_file));
 }
 
 Result<void> write_membership(const Membership& membership) {
     const std::filesystem::path config_dir = membership.options.config_dir;
     if (!present(config_dir)) QUORATE_TRY(make_directory(config_dir));
-    return replace_file(membership_file(config_dir), json_lines(encoded(membership)) + "\n");
+    // A damaged file is replaced, and one of a newer format is not.
+    if (const auto before = read_membership(config_dir);
+        !before && before.error().cause == FailureCause::input)
+        return tl::unexpected(before.error());
+    return rewrite_file<Membership>(membership_file(config_dir),
+                                    with_number(encoded(membership), formats::config_directory));
 }
 
 Result<void> forget_membership(const std::filesystem::path& config_dir) {

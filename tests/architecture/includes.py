@@ -13,7 +13,7 @@ import source
 # A folder may include itself and these. A folder that is not listed may include no other folder.
 PURE = ["core/base", "core/model", "core/facts", "core/rules", "core/lifecycles", "core"]
 EDGE = ["core/base", "core/model", "core/wire", "core/engine", "adapters/base", "adapters/clock",
-        "adapters/json", "adapters/ports"]
+        "adapters/formats", "adapters/json", "adapters/ports"]
 PLACE = EDGE + ["adapters/agent", "adapters/config", "adapters/disk", "adapters/http", "adapters/machine",
                 "adapters/migration", "adapters/pki", "adapters/places", "adapters/process", "adapters/seed",
                 "adapters/status", "core/rules"]
@@ -32,6 +32,7 @@ ARROWS = {
     "adapters/json": ["core/base", "adapters/base"],
     "adapters/ports": ["core/base", "core/model", "core/rules", "adapters/base"],
     "adapters/clock": EDGE,
+    "adapters/formats": EDGE,
     "adapters/disk": EDGE,
     "adapters/etcd": EDGE + ["adapters/http"],
     "adapters/journal": EDGE,
@@ -81,6 +82,9 @@ ARROWS = {
     "adapters/places/server": PLACE + ["adapters/etcd", "adapters/journal", "adapters/kubeadm", "adapters/peer",
                                        "adapters/places/machine", "adapters/questions", "adapters/servers",
                                        "core/consensus"],
+    # A conversion writes what the places read, so it stands above them.
+    "adapters/formats/conversion": PLACE + ["adapters/peer", "adapters/places/machine", "adapters/places/server",
+                                            "adapters/revisions", "adapters/servers", "core/consensus"],
     "replay": SIM,
     "incident": SIM + ["replay"],
 }

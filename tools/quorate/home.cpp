@@ -12,6 +12,7 @@
 #include "adapters/base/files.hpp"
 #include "adapters/config/owners_etcd.hpp"
 #include "adapters/disk/volume.hpp"
+#include "adapters/formats/conversion/survey.hpp"
 #include "adapters/places/server/adopting.hpp"
 #include "adapters/places/server/directory.hpp"
 #include "adapters/process/port_users.hpp"
@@ -153,7 +154,7 @@ Result<void> must_be_home(const machine::Layout& layout) {
                          layout.root());
     if (awaits_rejoining(layout))
         return failure_of(FailureCause::input, not_rejoined(layout).value());
-    QUORATE_TRY(must_not_be_of_earlier_up(layout));
+    QUORATE_TRY(must_be_converted(layout));
     if (std::filesystem::exists(layout.setup(), error) || has_server(layout) || is_pod(layout))
         return {};
     // `quorate up` would ask to stop that etcd, which has its ports.
@@ -244,15 +245,21 @@ std::string steps_to_new_directory(const machine::Layout& layout) {
            " && quorate up --dir " + as_word(layout.home().string() + "-new") + " --from " + store;
 }
 
-Result<void> must_not_be_of_earlier_up(const machine::Layout& layout) {
-    // Only that `up` kept the lease in a file.
-    std::error_code unreadable;
-    if (!std::filesystem::exists(layout.cluster() / "lease.json", unreadable)) return {};
+Result<void> must_be_converted(const machine::Layout& layout) {
+    if (formats::up_needs_conversion(layout.home()))
+        return bad_input(
+            "has an older format; to convert it, run: " +
+                (running_server(layout) ? "quorate down" + in_dir(layout) + " && " : "") +
+                "quorate up" + in_dir(layout),
+            layout.home());
+    if (!formats::server_needs_conversion(layout)) return {};
+    const auto pid = running_server(layout);
     return bad_input(
-        "was written by an earlier quorate up, and stays as it is; to go on with its "
-        "data, run: quorate down" +
-            in_dir(layout) + " && " + steps_to_new_directory(layout),
-        layout.home());
+        "has an older format, which its server converts once all servers run this Quorate; " +
+            (pid ? "install it on each, reload each (here: kill -HUP " + std::to_string(*pid) +
+                       "), and see their logs"
+                 : "start this one with " + start_command(layout)),
+        layout.root());
 }
 
 Result<void> must_not_be_adopted(const machine::Layout& layout) {

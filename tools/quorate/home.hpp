@@ -58,8 +58,8 @@ Result<void> must_own(const machine::Layout& layout);
 Result<void> must_not_be_in_a_pod(const machine::Layout& layout, const std::string& instead);
 // Refused unless the directory holds a server that people add and remove themselves.
 Result<void> must_be_a_server(const machine::Layout& layout);
-// Refused, with the way over: `quorate up` wrote the directory before it ran servers.
-Result<void> must_not_be_of_earlier_up(const machine::Layout& layout);
+// Refused, with the command that converts it: the directory has an older format.
+Result<void> must_be_converted(const machine::Layout& layout);
 // The commands that take the data of the newest volume here to a new directory.
 std::string steps_to_new_directory(const machine::Layout& layout);
 // Refused in the directory of an adopted member, which its owner's unit runs.

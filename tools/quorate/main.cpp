@@ -14,7 +14,7 @@
 #include "tools/quorate/plugin/plugin.hpp"
 #include "tools/quorate/print/progress_bar.hpp"
 #include "tools/quorate/restore/prepare.hpp"
-#include "tools/quorate/user/directory_owner.hpp"
+#include "tools/quorate/server/formats.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
 namespace {
@@ -79,6 +79,5 @@ int main(int argc, char** argv) {
     }
     if (kubectl::is_plugin(argv[0]))
         return run_program("kubectl quorate", guide_to_plugin(), kubectl::add_verbs, argc, argv);
-    return run_program("quorate", guide_to_quorate(), add_verbs, argc, argv,
-                       become_directory_owner);
+    return run_program("quorate", guide_to_quorate(), add_verbs, argc, argv, enter_directory);
 }

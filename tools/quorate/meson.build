@@ -38,10 +38,11 @@ quorate_cli = static_library('quorate_cli',
   'verbs/answer.cpp', 'clients/bundle.cpp', 'verbs/backup_reach.cpp', 'kubernetes/outside_checks.cpp',
   'kubernetes/fleet.cpp', 'kubernetes/fleet_survey.cpp',
   'distribution_table.cpp', 'distributions.cpp', 'server/replacement.cpp',
+  'server/formats.cpp',
   include_directories: root,
   cpp_args: '-DQUORATE_VERSION="' + meson.project_version() + '"',
   link_with: [cli_lib, adapters_agent, adapters_http, adapters_kube, adapters_machine_place, adapters_pod_place, adapters_server_place, adapters_backup_run, adapters_migration, adapters_vcluster, adapters_journal, adapters_machine, adapters_pki,
-    adapters_checkup, adapters_process, adapters_questions, core, core_wire, replay_lib, incident_lib],
+    adapters_checkup, adapters_conversion, adapters_process, adapters_questions, core, core_wire, replay_lib, incident_lib],
   dependencies: [light, json, boost, threads],
   override_options: together)
 

@@ -1,6 +1,7 @@
 #include "adapters/places/machine/generations.hpp"
 
 #include "adapters/base/files.hpp"
+#include "adapters/formats/numbers.hpp"
 #include "adapters/json/codec.hpp"
 #include "adapters/json/text.hpp"
 #include "adapters/machine/record.hpp"
@@ -65,11 +66,13 @@ std::filesystem::path generation_file(const Layout& layout, OperationId id) {
 }
 
 Result<Generation> parse_generation(const std::string& text, const std::filesystem::path& file) {
-    return decoded_strictly<Generation>(json_in(text), file);
+    const nlohmann::json json = json_in(text);
+    QUORATE_TRY(refuse_newer(formats::settings, formats::number_in_json(json), file));
+    return decoded_strictly<Generation>(json, file);
 }
 
 std::string generation_text(const Generation& generation) {
-    return json_lines(encoded(generation)) + "\n";
+    return json_lines(with_number(encoded(generation), formats::settings)) + "\n";
 }
 
 Result<SetupChange> read_generation(const Layout& layout, OperationId id) {

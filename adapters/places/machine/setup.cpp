@@ -2,14 +2,12 @@
 
 #include "adapters/base/files.hpp"
 #include "adapters/config/etcd_arguments.hpp"
+#include "adapters/formats/numbers.hpp"
 #include "adapters/json/codec.hpp"
-#include "adapters/json/field.hpp"
 #include "adapters/json/text.hpp"
 
 namespace quorate::machine {
 namespace {
-
-constexpr int setup_format = 1;
 
 struct EtcdOfReplica {
     std::uint32_t ordinal = 0;
@@ -19,7 +17,7 @@ struct EtcdOfReplica {
 // With the parts of a Setup that have another form in the file.
 struct WrittenSetup {
     Setup setup;
-    int format = setup_format;
+    std::uint64_t format = formats::settings.number;
     std::vector<EtcdOfReplica> etcd_of = {};
     Assignments settings = {};
 };
@@ -117,13 +115,16 @@ Result<std::optional<Setup>> read_setup(const std::filesystem::path& file) {
 
 Result<Setup> parse_setup(const std::string& text, const std::filesystem::path& file) {
     const auto json = json_in(text);
-    if (const auto& format = field(json, "/format"); !format.is_null() && format != setup_format)
-        return refused("was written by a different release of Quorate", file);
+    QUORATE_TRY(refuse_newer(formats::settings, formats::number_in_json(json), file));
     auto written = QUORATE_TRY(
         decoded_strictly<WrittenSetup>(json, file, "restart this server, which writes it again"));
     for (const auto& [ordinal, etcd] : written.etcd_of)
         written.setup.etcd_of[ordinal] = etcd;
-    written.settings.erase("peers_over");  // earlier builds wrote it
+    // A later release may have added settings.
+    const std::vector<agent::KeyText> known = agent::keys_of(written.setup.choices);
+    std::erase_if(written.settings, [&](const auto& setting) {
+        return std::ranges::count(known, setting.first, &agent::KeyText::key) == 0;
+    });
     for (const auto& [key, value] : written.settings)
         if (const auto done = agent::set(written.setup.choices, key, value); !done)
             return refused(done.error().what, file);

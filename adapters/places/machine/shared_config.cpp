@@ -5,6 +5,8 @@
 
 #include "adapters/base/files.hpp"
 #include "adapters/config/owners_etcd.hpp"
+#include "adapters/json/text.hpp"
+#include "adapters/json/unknown_fields.hpp"
 #include "adapters/pki/signing_key.hpp"
 #include "adapters/places/machine/backup_setup.hpp"
 
@@ -96,8 +98,9 @@ Result<SharedTexts> copies_in(const Layout& layout) {
 Result<std::string> setup_with_etcd(const std::string& shared, const Layout& layout,
                                     const std::string& own_etcd) {
     Setup setup = QUORATE_TRY(parse_setup(shared, layout.setup()));
+    const StoredJson stored{json_in(shared), json_in(setup_text(setup))};
     if (setup.etcd.empty() || !present(setup.etcd)) setup.etcd = own_etcd;
-    return setup_text(setup);
+    return text_with_unknown_fields(setup_text(setup), stored);
 }
 
 }  // namespace
@@ -153,8 +156,15 @@ Result<SharedTexts> changed_texts(SharedTexts texts, const ConfigChange& change,
     SharedConfig config = QUORATE_TRY(config_in(texts));
     SharedTexts before = texts_of(config);
     QUORATE_TRY(change(config, record));
-    for (const auto& [name, text] : texts_of(config))
-        if (const auto was = before.extract(name); !was || was.mapped() != text) texts[name] = text;
+    for (const auto& [name, text] : texts_of(config)) {
+        const auto was = before.extract(name);
+        // A credential may be JSON too, but it is replaced as a whole.
+        if (!was || is_credential_path(name))
+            texts[name] = text;
+        else if (was.mapped() != text)
+            texts[name] =
+                text_with_unknown_fields(text, {json_in(texts[name]), json_in(was.mapped())});
+    }
     for (const auto& [name, text] : before)
         texts.erase(name);
     return without_aliases(std::move(texts));

@@ -53,8 +53,8 @@ using SharedTexts = std::map<std::string, std::string>;
 SharedTexts texts_of(const SharedConfig& config);
 // Refused: a text is damaged, or of a release with another format.
 Result<SharedConfig> config_in(const SharedTexts& texts);
-// `texts` with the parts that the change has edited. All others stay as they are, with the names
-// and fields that only a newer release knows.
+// `texts` with the parts that the change has edited. The names and fields that only a newer release
+// knows stay as they are.
 Result<SharedTexts> changed_texts(SharedTexts texts, const ConfigChange& change,
                                   const std::optional<ClusterRecord>& record);
 

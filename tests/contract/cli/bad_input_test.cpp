@@ -283,17 +283,6 @@ TEST_F(BadInput, TheDataDirectoryOfAnEtcdIsRefused) {
     EXPECT_EQ(std::distance(fs::directory_iterator(dir), {}), 1);
 }
 
-TEST_F(BadInput, ADirectoryOfAnEarlierUpGetsTheWayOver) {
-    fs::create_directories(dir / "replica-1/etcd/member");
-    fs::create_directories(dir / "cluster");
-    for (const char* file : {"setup.json", "lease.json"})
-        std::ofstream(dir / "cluster" / file) << "{}";
-    const std::string data = "--data " + (dir / "replica-1").string();
-    refused(try_up({}), usage, {dir, "earlier quorate up", data, "--from"});
-    refused(quorate({"status", "--dir", dir}), usage, {dir, "earlier quorate up", data, "--from"});
-    EXPECT_EQ(std::distance(fs::recursive_directory_iterator(dir), {}), 6);
-}
-
 TEST_F(UpAgain, FoundsNoSecondClusterWhereAllServersAreGone) {
     up_and_down({});
     fs::remove_all(layout().root());

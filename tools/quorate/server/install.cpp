@@ -21,7 +21,7 @@ namespace quorate::cli {
 namespace {
 
 constexpr const char* service_user = "quorate";
-constexpr const char* unit_file = "/etc/systemd/system/quorate.service";
+constexpr const char* unit_file = service_unit_file;
 
 constexpr const char* unit_template =
     R"(# Written by quorate server install. To change it, use systemctl edit quorate.

@@ -11,6 +11,10 @@
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/base/wording.hpp"
 #include "adapters/clock/clock.hpp"
+#include "adapters/formats/conversion/config_directory.hpp"
+#include "adapters/formats/conversion/server_directory.hpp"
+#include "adapters/formats/conversion/survey.hpp"
+#include "adapters/formats/numbers.hpp"
 #include "adapters/kubeadm/node.hpp"
 #include "adapters/places/machine/beginning.hpp"
 #include "adapters/places/machine/generations.hpp"
@@ -112,7 +116,7 @@ Result<void> stage_first_data(const ServerArguments& arguments,
 
 Result<StartOutcome> found_or_join(ServerArguments arguments, Span patience) {
     const machine::Layout layout = home_at(arguments.dir);
-    QUORATE_TRY(must_not_be_of_earlier_up(layout));
+    if (formats::up_needs_conversion(layout.home())) QUORATE_TRY(must_be_converted(layout));
     // Only `up` starts its servers, and it names the directory of one.
     if (layout.is_of_up() &&
         (layout.root() != normal_path(arguments.dir) || !has_server(layout) || !running_up(layout)))
@@ -164,6 +168,20 @@ Result<void> run_again(const ServerArguments& arguments, const std::filesystem::
     return failed("run", errno, program);
 }
 
+Result<servers::ServerEnd> convert_and_run(const ServerArguments& arguments,
+                                           const machine::Layout& layout,
+                                           const std::filesystem::path& hosts_file) {
+    if (formats::server_needs_conversion(layout)) {
+        const auto end =
+            QUORATE_TRY(formats::convert_server(layout, {arguments.timeout, print_now}));
+        if (end == servers::ServerEnd::stopped) QUORATE_TRY(servers::end_leftovers(layout));
+        if (end) return *end;
+    }
+    formats::note_current_format(formats::server_number_file(layout),
+                                 formats::server_directory.number);
+    return servers::run_server(layout, hosts_file, print_now);
+}
+
 Result<void> run_until_stopped(const ServerArguments& arguments,
                                const std::filesystem::path& hosts_file) {
     const machine::Layout layout = home_at(arguments.dir);
@@ -174,7 +192,7 @@ Result<void> run_until_stopped(const ServerArguments& arguments,
     if (arguments.adopted) QUORATE_TRY(servers::prepare_adopted_volume(layout, *arguments.adopted));
     if (!hosts_file.empty()) QUORATE_TRY(servers::use_as_hosts_file(hosts_file));
 
-    const auto end = QUORATE_TRY(servers::run_server(layout, hosts_file, print_now));
+    const auto end = QUORATE_TRY(convert_and_run(arguments, layout, hosts_file));
     if (end == servers::ServerEnd::reload) {
         print_now("reloading " + program.string() + "; etcd keeps running");
         return run_again(arguments, program);
@@ -291,12 +309,17 @@ Result<StartOutcome> start_server(const ServerArguments& arguments) {
                               found_or_join(arguments, arguments.timeout));
 }
 
-Result<void> serve(const ServerArguments& arguments) {
+Result<void> serve(ServerArguments arguments) {
     const machine::Layout layout = home_at(arguments.dir);
     if (const auto pid = running_server(layout))
         return bad_input(layout.root().string() + ": is in use by process " + std::to_string(*pid) +
                          "; stop that first");
     QUORATE_TRY(must_own(layout));
+    if (formats::server_needs_conversion(layout))
+        QUORATE_TRY(formats::check_server_conversion(layout));
+    std::string& config_dir = arguments.options.config_dir;
+    QUORATE_TRY(formats::refuse_newer_config(config_dir));
+    config_dir = QUORATE_TRY(formats::convert_config_of_service(config_dir));
     const std::filesystem::path hosts_file = hosts_file_of(arguments, layout);
     QUORATE_TRY(
         as_input(arguments.adopted ? check_is_adopted(layout) : check_start(layout, hosts_file)));

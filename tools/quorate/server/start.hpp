@@ -43,7 +43,7 @@ void add_start_options(const Verb& verb, ServerArguments& arguments);
 Result<servers::StartOutcome> start_server(const ServerArguments& arguments);
 
 // `quorate server`. Returns when the server is stopped or removed.
-Result<void> serve(const ServerArguments& arguments);
+Result<void> serve(ServerArguments arguments);
 
 Result<servers::Token> join_token_of(const machine::Layout& layout, Span valid_for);
 // Prints the command with which another machine joins through this server until the token expires.

@@ -8,6 +8,7 @@
 
 #include "adapters/base/files.hpp"
 #include "adapters/base/spawn.hpp"
+#include "adapters/formats/conversion/config_directory.hpp"
 #include "adapters/servers/local_files.hpp"
 #include "tools/quorate/home.hpp"
 
@@ -122,6 +123,8 @@ Result<void> forget_service() {
     QUORATE_TRY(servers::forget_membership(service_config_dir));
     const AsRoot root;
     std::error_code not_empty;
+    for (const std::filesystem::path& file : formats::former_config_files())
+        std::filesystem::remove(file, not_empty);
     for (const char* path : {installed_dir_link, service_config_dir, system_config_dir})
         std::filesystem::remove(path, not_empty);
     return {};

@@ -14,6 +14,7 @@
 namespace quorate::cli {
 
 using servers::service_config_dir;
+inline constexpr const char* service_unit_file = "/etc/systemd/system/quorate.service";
 
 // The program prints its own errors.
 Result<void> run_tool(std::vector<std::string> command);

@@ -1,7 +1,11 @@
 #include "tools/quorate/up/plan.hpp"
 
+#include <iostream>
+
 #include "adapters/base/files.hpp"
 #include "adapters/config/quota.hpp"
+#include "adapters/formats/conversion/survey.hpp"
+#include "adapters/formats/conversion/up_directory.hpp"
 #include "adapters/machine/record.hpp"
 #include "adapters/places/machine/beginning.hpp"
 #include "adapters/places/machine/generations.hpp"
@@ -163,12 +167,15 @@ Result<void> check_beside_rollout(const UpPlan& plan, const machine::Setup& befo
     return {};
 }
 
+Result<void> check_numbers(const UpArguments& arguments) {
+    if (arguments.replicas) QUORATE_TRY(check_replicas(*arguments.replicas));
+    return arguments.port_base ? check_port_base(*arguments.port_base) : Result<void>();
+}
+
 Result<void> check_arguments_and_directory(const UpArguments& arguments,
                                            const machine::Layout& layout) {
-    if (arguments.replicas) QUORATE_TRY(check_replicas(*arguments.replicas));
-    if (arguments.port_base) QUORATE_TRY(check_port_base(*arguments.port_base));
+    QUORATE_TRY(check_numbers(arguments));
     const machine::Layout named(layout.home());
-    QUORATE_TRY(must_not_be_of_earlier_up(named));
     if (awaits_rejoining(named)) return must_be_home(named);
     if (has_server(named) || is_installed(named))
         return refused("is the directory of a server; start it with " + start_command(named),
@@ -180,6 +187,23 @@ Result<void> check_arguments_and_directory(const UpArguments& arguments,
                            "); stop it with quorate down" + in_dir(layout) +
                            ", or change its size with quorate scale",
                        layout.home());
+    return {};
+}
+
+// So that a wrong option does not leave a converted directory behind.
+Result<void> check_before_conversion(const UpArguments& arguments, const machine::Layout& former) {
+    QUORATE_TRY(check_numbers(arguments));
+    QUORATE_TRY(must_own(former));
+    if (!arguments.from.place.empty())
+        return refused("has a cluster in an older format; leave --from out, or use another --dir",
+                       former.root());
+    const auto before = machine::read_setup(former.setup()).value_or(std::nullopt);
+    if (!before) return {};
+    machine::Setup setup;
+    QUORATE_TRY(keep_what_stays(arguments, *before, setup));
+    QUORATE_TRY(assignments_of(arguments, before->assigned));
+    const auto given = QUORATE_TRY(machine::parse_assignments(arguments.set));
+    QUORATE_TRY(choices_of(given, former));
     return {};
 }
 
@@ -223,6 +247,21 @@ Result<void> plan_etcd(const UpArguments& arguments, const std::optional<machine
 }
 
 }  // namespace
+
+Result<void> convert_older_directory(const UpArguments& arguments) {
+    const machine::Layout former(home_at(arguments.dir).home());
+    if (!formats::up_needs_conversion(former.root())) return {};
+    QUORATE_TRY(as_input(check_before_conversion(arguments, former)));
+    auto converted = formats::convert_up(former.root(), arguments.etcd);
+    if (converted)
+        std::cout << "converted " << former.root().string() << "; its former files are in "
+                  << formats::former_files(former.root()).string()
+                  << ", and client.env will have the new endpoints" << std::endl;
+    else if (converted.error().cause == FailureCause::needs_consent)
+        converted.error().what +=
+            "; to go on with the data that is there, run: " + steps_to_new_directory(former);
+    return converted;
+}
 
 Result<UpPlan> plan_up(const UpArguments& arguments) {
     const machine::Layout first(home_at(arguments.dir).home(), Ordinal{0});

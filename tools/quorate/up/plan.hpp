@@ -41,6 +41,9 @@ struct UpPlan {
     std::optional<agent::FormerIdentity> former = {};  // that a new cluster takes from --from
 };
 
+// Does nothing unless the directory has an older format (adapters/formats/conversion).
+Result<void> convert_older_directory(const UpArguments& arguments);
+
 // Makes all checks that are possible while another `up` may still run in the directory.
 Result<UpPlan> plan_up(const UpArguments& arguments);
 

@@ -2,6 +2,7 @@
 
 #include <iostream>
 
+#include "adapters/formats/conversion/survey.hpp"
 #include "adapters/places/machine/setup.hpp"
 #include "adapters/places/server/directory.hpp"
 #include "core/findings.hpp"
@@ -64,8 +65,9 @@ Result<void> down(const std::string& dir) {
     const machine::Layout layout = home_at(dir);
     QUORATE_TRY(must_not_be_in_a_pod(layout, "use kubectl scale statefulset --replicas 0"));
     name_servers(layout);
-    // An earlier `up` holds the same lock as a server.
-    if (!running_up(layout) && must_not_be_of_earlier_up(layout)) QUORATE_TRY(must_be_home(layout));
+    // All formats have the same locks and pid files.
+    if (!running_up(layout) && !formats::needs_conversion(layout))
+        QUORATE_TRY(must_be_home(layout));
     bool something_ran = QUORATE_TRY(stop_holder(layout.up_lock(), layout));
     // Servers, agents and etcds may still run because their parent was killed.
     for (const machine::Layout& server : servers_beside(layout)) {

@@ -2,6 +2,8 @@
 #include <sys/prctl.h>
 
 #include "adapters/agent/agent.hpp"
+#include "adapters/formats/conversion/survey.hpp"
+#include "adapters/kube/pod_paths.hpp"
 #include "adapters/places/pod/first_process.hpp"
 #include "adapters/places/pod/pod_place.hpp"
 #include "adapters/places/pod/vcluster.hpp"
@@ -37,12 +39,14 @@ Result<int> run(const RunArguments& arguments) {
     if (arguments.config) {
         pod::prepare_for_signals();
         const auto config = QUORATE_TRY(as_input(pod::enter_vcluster_pod(*arguments.config)));
+        QUORATE_TRY(formats::refuse_newer_volume(kube::pod_data_dir));
         if (const auto container = pod::container_to_run(config, arguments.command))
             return pod::run_first_process(*container, warn);
         return run_at(pod::PodPlace::open(config, arguments.command, warn));
     }
     const machine::Layout layout = home_at(arguments.dir);
     QUORATE_TRY(must_be_home(layout));
+    QUORATE_TRY(formats::refuse_newer_volume_of(layout));
     return run_at(servers::ServerPlace::open(layout),
                   std::bind_front(servers::note_agent_failure, layout));
 }

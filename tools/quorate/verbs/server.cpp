@@ -4,6 +4,7 @@
 
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/print/output.hpp"
+#include "tools/quorate/server/formats.hpp"
 #include "tools/quorate/server/install.hpp"
 #include "tools/quorate/server/roster.hpp"
 #include "tools/quorate/systemd/service.hpp"
@@ -125,6 +126,7 @@ void add_server(const Verb& program) {
     add_service_verbs(server);
     add_roster_verbs(server);
     server.runs_alone([arguments] { return serve(*arguments); });
+    add_verbs_of_package(program);
 }
 
 }  // namespace quorate::cli

@@ -8,6 +8,8 @@
 
 #include "adapters/base/files.hpp"
 #include "adapters/base/reserve.hpp"
+#include "adapters/formats/conversion/survey.hpp"
+#include "adapters/formats/numbers.hpp"
 #include "adapters/object_store/object_store.hpp"
 #include "adapters/pki/signing_key.hpp"
 #include "adapters/places/machine/beginning.hpp"
@@ -140,6 +142,9 @@ Result<void> check_all_ports(const UpPlan& plan, PortClaims& claims) {
 Result<void> settle_earlier_beginning(const UpArguments& arguments, const machine::Layout& layout) {
     const machine::Beginning beginning = beginning_in(layout);
     if (beginning == machine::Beginning::none) return {};
+    // The data of a conversion is the cluster's own, which --begin-empty does not give up.
+    if (beginning == machine::Beginning::staged && present(formats::former_files(layout.home())))
+        return {};
     if (beginning == machine::Beginning::staged && !arguments.begins_empty) {
         std::cout << "going on with the snapshot of the earlier quorate up --from" << std::endl;
         return {};
@@ -233,6 +238,7 @@ Result<UpPlan> plan_up_with_identity(UpArguments arguments) {
 Result<void> up(const UpArguments& arguments) {
     // A reader that ends early, such as `head`, must neither prevent nor end the cluster.
     ::signal(SIGPIPE, SIG_IGN);
+    QUORATE_TRY(convert_older_directory(arguments));
     const auto plan = plan_up_with_identity(arguments);
     if (!plan && plan.error().cause == FailureCause::needs_consent)
         return tl::unexpected(plan.error());
@@ -252,6 +258,8 @@ Result<void> up(const UpArguments& arguments) {
         if (!plan->before) undo_founding(layout, names_before, home_was_there);
         return settled;
     }
+    formats::note_current_format(formats::up_number_file(layout.home()),
+                                 formats::up_directory.number);
     print_remarks(arguments, *plan);
     const Result<void> ended =
         arguments.detach ? supervise_detached(*plan, held) : supervise_attached(*plan);
