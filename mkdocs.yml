@@ -91,6 +91,7 @@ nav:
       - docs/reference/restore.md
       - docs/reference/migration.md
       - docs/reference/etcd-releases.md
+      - docs/reference/older-formats.md
       - docs/performance.md
       - docs/security.md
       - Report a vulnerability: SECURITY.md
