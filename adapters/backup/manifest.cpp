@@ -164,8 +164,11 @@ Result<Manifest> parse_manifest(const std::string& text, const std::string& wher
     const Json json = parse_json(text);
     if (!json.is_object()) return refused("is not a snapshot manifest", where);
     try {
-        if (json.at("format").get<int>() > format)
-            return refused("was written by a newer release of quorate", where);
+        if (const int found = json.at("format").get<int>(); found > format)
+            return refused("has format " + std::to_string(found) +
+                               " of a backup, and this Quorate knows none after " +
+                               std::to_string(format) + "; install the newer Quorate that wrote it",
+                           where);
         if (json.at(own_hash) != hash_of(json)) return refused("is a damaged manifest", where);
         const std::string signer = json.value("signer", "");
         const std::string signature = json.value(own_signature, "");

@@ -41,6 +41,12 @@ TEST(Manifests, ThatAreDamagedOrNewerNameTheirObject) {
     }
 }
 
+TEST(Manifests, OfANewerFormatAreRefusedWithItsNumber) {
+    EXPECT_EQ(parse_manifest("{\"format\":7}", "a.json").error().what,
+              "has format 7 of a backup, and this Quorate knows none after 2; install the newer "
+              "Quorate that wrote it");
+}
+
 struct Stored : testing::Test {
     void write(const std::string& name, const std::string& text) const {
         std::ofstream(dir / name) << text;
