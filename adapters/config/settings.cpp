@@ -227,8 +227,6 @@ Result<void> set(Choices& choices, std::string_view name, const std::string& val
         if (name == key.name)
             return with_field(choices, key,
                               [&](auto& field) -> Result<void> { return put(field, key, value); });
-    if (name == "peers_over")
-        return refused("peers_over is gone, since agents always use TCP; remove it", "peers_over");
     std::vector<std::string> known;
     for (const Key& key : keys)
         known.emplace_back(key.name);

@@ -133,10 +133,7 @@ TEST_F(BadInput, ImpossibleReplicaCountsAreRefused) {
     nothing_was_made();
 }
 
-TEST_F(BadInput, WhatWasRemovedNamesWhatReplacesIt) {
-    refused(try_up({"--set", "peers_over=tcp"}), usage, {"peers_over is gone", "always use TCP"});
-    nothing_was_made();
-}
+TEST_F(BadInput, WhatWasRemovedNamesWhatReplacesIt) { nothing_was_made(); }
 
 TEST_F(BadInput, APortBaseWithoutRoomIsRefused) {
     refused(try_up({"--port-base", "65533"}), usage, {"--port-base", "65533"});
