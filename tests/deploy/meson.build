@@ -24,3 +24,8 @@ foreach name, shards : {'k3s': 1, 'systemd': 1, 'adoption': 2, 'kubeadm': 3}
       suite: ['deploy', 'long'], timeout: 3000)
   endforeach
 endforeach
+
+# Quorate's own upgrade. The long test builds the last release, and this checkout with a further field in the record.
+test('upgrade', python, args: [files('upgrade_test.py'), source_root, quorate], depends: [quorate, quorate_sim],
+  env: quiet, suite: ['deploy', 'long', 'upgrade'], timeout: 3000)
+test('next-release-fits', python, args: [files('../upgrade/next_release.py'), '--check'], env: quiet, suite: 'deploy')

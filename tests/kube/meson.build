@@ -104,3 +104,14 @@ foreach name, what : kube_runs
     is_parallel: false,
     timeout: name == 'kube' ? 1500 : 7200)
 endforeach
+
+# Quorate's own upgrade. A program of its own, so that only this part compiles it.
+kube_upgrade = executable('kube_upgrade',
+  'upgrade_test.cpp', 'support/cluster.cpp', 'support/lab.cpp', 'support/lifecycle.cpp', '../e2e/support/writer.cpp',
+  include_directories: root, override_options: together,
+  cpp_args: '-DQUORATE_SOURCE_ROOT="' + source_root + '"',
+  link_with: [adapters_etcd, adapters_kube, adapters_pki, test_process],
+  dependencies: [gtest_main, gmock, json, curl, threads])
+test('kube-upgrade', find_program(source_root / 'tools/e2e-kube'), args: 'test', suite: ['kube', 'long', 'upgrade'],
+  env: {'QUORATE_BINARY': quorate.full_path(), 'QUORATE_KUBE_CASES': kube_upgrade.full_path()},
+  depends: [quorate, kube_upgrade], is_parallel: false, timeout: 3000)
