@@ -56,6 +56,7 @@ nav:
           - docs/settings.md
           - docs/maintenance.md
           - docs/servers/upgrade.md
+          - docs/upgrade-quorate.md
           - docs/certificates.md
           - docs/kubernetes/operate.md
       - Back up and restore:
@@ -118,6 +119,7 @@ nav:
       - docs/development/adding-a-rule.md
       - docs/development/adding-an-operation.md
       - docs/development/adding-a-place.md
+      - docs/development/formats.md
       - docs/development/decisions/README.md
       - Tests:
           - docs/development/testing.md
