@@ -29,7 +29,7 @@ def package_of(builder):
     shutil.copy(QUORATE.with_name("quorate-sim"), programs)
     release = checkout / "build-up/release"
     shutil.rmtree(release, ignore_errors=True)
-    run(checkout / "tools/release", "--build", checkout / "build-up", "--etcd", built_etcd("3.6"), release)
+    run(checkout / "tools/release", "--build", checkout / "build-up", "--etcd", built_etcd(), release)
     (package,) = release.glob("quorate_*.deb")
     return package
 
