@@ -79,7 +79,7 @@ class ClientSwitch {
 
   private:
     std::filesystem::path file(const char* suffix) const {
-        return folder_ / (std::string("migration-switch.") + suffix);
+        return (folder_ / "migration-switch.").concat(suffix);
     }
 
     std::filesystem::path folder_;
