@@ -94,6 +94,16 @@ TEST_F(Fleet, AClusterWithAllEvidenceIsHealthy) {
               "1 cluster: 1 healthy\n");
 }
 
+TEST_F(Fleet, ReadyPodsOfAReleaseWithoutConditionsAreNotCountedAsDown) {
+    const FleetRow older = row([](std::vector<Json>& pods) {
+        for (Json& pod : pods) {
+            Json& conditions = pod["status"]["conditions"];
+            conditions.erase(conditions.begin() + 2, conditions.end());
+        }
+    });
+    EXPECT_THAT(render_fleet({older}, {}), testing::HasSubstr("db    ?/3"));
+}
+
 TEST_F(Fleet, EachCheckOfEachAgentIsNeeded) {
     back_up();
     ASSERT_EQ(row().state, FleetState::healthy);

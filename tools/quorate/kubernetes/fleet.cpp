@@ -82,6 +82,8 @@ std::vector<FleetReplica> fleet_replicas_of(const FleetSet& set, const FleetPods
 void add_summaries(FleetRow& row, const std::vector<FleetReplica>& replicas) {
     std::set<std::string> etcd, quorate;
     for (const FleetReplica& one : replicas) {
+        if (one.is_desired && one.pod != nullptr && one.pod->is_ready && !one.reports())
+            ++row.serving_unknown;
         if (!one.reports()) continue;
         const agent::ReplicaSummary& summary = one.pod->summary;
         if (one.is_desired && one.pod->is_member) ++row.serving;
@@ -243,7 +245,8 @@ std::string render_fleet(const std::vector<FleetRow>& rows, FleetView view) {
     for (const FleetRow& row : rows)
         if (!view.only_problems || needs_a_look(row))
             table.push_back({row.space, row.name,
-                             std::to_string(row.serving) + "/" + std::to_string(row.desired),
+                             (row.serving_unknown > 0 ? "?" : std::to_string(row.serving)) + "/" +
+                                 std::to_string(row.desired),
                              releases_cell(row.etcd), releases_cell(row.quorate),
                              row.space_percent ? std::to_string(*row.space_percent) + "%" : "-",
                              row.backup ? word_for(*row.backup) : "-", state_cell(row, view)});
@@ -259,6 +262,7 @@ Json fleet_json(const std::vector<FleetRow>& rows, FleetView view) {
                  {"name", row.name},
                  {"desired", row.desired},
                  {"serving", row.serving},
+                 {"serving_unknown", row.serving_unknown},
                  {"etcd", row.etcd},
                  {"quorate", row.quorate},
                  {"space_percent", row.space_percent ? Json(*row.space_percent) : Json()},

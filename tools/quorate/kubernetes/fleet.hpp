@@ -59,6 +59,8 @@ struct FleetRow {
     std::optional<agent::BackupState> backup = {};  // nullopt: no agent reports
     FleetState state = FleetState::unknown;
     std::string cause = {};  // of a problem, or why the state is unknown
+    // Pods that are ready, but have no current conditions. They may serve too.
+    std::uint32_t serving_unknown = 0;
 };
 FleetRow judge_cluster(const FleetSet& set, const FleetPods& pods);
 

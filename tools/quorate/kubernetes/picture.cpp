@@ -5,6 +5,7 @@
 
 #include "adapters/base/word_for.hpp"
 #include "adapters/json/field.hpp"
+#include "adapters/kube/stuck_pods.hpp"
 #include "adapters/kube/vcluster.hpp"
 #include "adapters/status/claims.hpp"
 #include "adapters/status/status_json.hpp"
@@ -128,8 +129,12 @@ std::string render_replicas(const Picture& picture, Width width, std::int64_t no
             rows.front().push_back(more);
     for (const auto& [ordinal, pod] : pods) {
         const MemberCells& cells = cells_by_replica[ordinal];
+        // Kubernetes may call a pod ready whose agent this plugin cannot ask, as in an older
+        // release.
+        const bool is_unknown =
+            picture.status.phase == agent::Phase::unknown && kube::is_ready(pod.object);
         Row row{pod.name,
-                cells.ready,
+                is_unknown ? "unknown" : cells.ready,
                 cells.role,
                 cells.phase,
                 cells.member_id,
