@@ -16,6 +16,7 @@
 #include "adapters/config/etcd_arguments.hpp"
 #include "adapters/process/child.hpp"
 #include "adapters/process/etcd_binary.hpp"
+#include "adapters/revisions/content.hpp"
 #include "adapters/revisions/snapshot_writer.hpp"
 #include "adapters/revisions/users.hpp"
 #include "adapters/seed/log_start.hpp"
@@ -212,10 +213,12 @@ Result<void> restore_compacted(const fs::path& tool, const RestoredMember& membe
 }
 
 Result<void> restore_by_moving(const fs::path& tool, const RestoredMember& member,
-                               const fs::path& db, Span deadline) {
+                               const fs::path& db, const std::string& ancestry, Span deadline) {
     revisions::SnapshotWriter without_keys(member.snapshot);
     const auto keys = QUORATE_TRY(
         disk::walk_db_after(db, "key", [&](const auto& record) { without_keys.keep(record); }));
+    if (!ancestry.empty())
+        without_keys.keep({revisions::ancestry_bucket, revisions::ancestry_key, ancestry});
     QUORATE_TRY(without_keys.finish());
     QUORATE_TRY(restore_after_former_log(tool, member, deadline));
     const fs::path restored = member.to / "member" / "snap" / "db";

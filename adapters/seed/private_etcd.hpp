@@ -71,7 +71,9 @@ Result<void> restore_compacted(const std::filesystem::path& tool, const Restored
 
 // The same with all revisions of `db`, a file of revisions::SnapshotWriter with or without its
 // trailer. That file becomes the member's database, so its keys are neither read nor copied.
+// `ancestry`: the record for the new timeline (backup/manifest.hpp); empty: it has no parent.
 Result<void> restore_by_moving(const std::filesystem::path& tool, const RestoredMember& member,
-                               const std::filesystem::path& db, Span deadline);
+                               const std::filesystem::path& db, const std::string& ancestry,
+                               Span deadline);
 
 }  // namespace quorate::agent

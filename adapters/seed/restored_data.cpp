@@ -133,7 +133,11 @@ Result<void> make_restored_data(const PreparationJob& job, const RestorePaths& p
     const fs::path copy = paths.scratch / "snapshot.db";
     if (std::error_code error; !fs::copy_file(source.snapshot, copy, error))
         return failed("write", error.value(), copy);
-    return restore_by_moving(tool, member, copy, restore_tool_deadline);
+    const std::vector<Fork>& forks = source.facts.ancestry;
+    return restore_by_moving(
+        tool, member, copy,
+        forks.empty() ? "" : backup::ancestry_record(command.lineage, command.epoch, forks),
+        restore_tool_deadline);
 }
 
 // The mark must not reach the disk before the data.

@@ -244,6 +244,13 @@ class Opening(WithMachines):
                     self.assertEqual(machine.json(f"{UP}/server-0/cluster/migration.json")["accepted_losses"],
                                      ["v2-keys"])
 
+    def test_the_backup_of_a_converted_up_continues_the_former_one(self):
+        (machine,) = self.machines("be063204", "up")
+        former = machine.must("ls /srv/store/*.json").split()
+        machine.must(f"quorate up --detach --replicas 1 --dir {UP}; quorate wait --for steady --dir {UP}")
+        until("a new snapshot", lambda: machine.must("ls /srv/store/*.json").split() != former)
+        self.assertIn("quorate restore apply", machine.must(f"quorate restore plan --dir {UP}"))
+
     def test_journals_and_backups_of_each_sample(self):
         for commit in sorted(folder.name for folder in SAMPLES.iterdir()):
             with self.subTest(commit):
@@ -323,6 +330,12 @@ class Crashes(WithMachines):
                 machine.must(f"quorate up --detach --replicas 1 --dir {UP}; quorate wait --dir {UP}")
                 self.assert_has_the_keys(machine, f". {UP}/client.env; etcdctl")
                 self.assertEqual(machine.files(f"{UP}/format-1/replica-?").replace("/format-1", ""), former)
+
+    def test_a_copy_of_up_is_made_again_while_the_earlier_program_could_have_written(self):
+        (machine,) = self.machines("be063204", "up")
+        machine.must(f"mkdir {UP}/format-2; touch {UP}/format-2/outdated")
+        machine.must(f"quorate up --detach --replicas 1 --dir {UP}; quorate wait --dir {UP}; test ! -e {UP}/outdated")
+        self.assert_has_the_keys(machine, f". {UP}/client.env; etcdctl")
 
 
 def with_volume_format(identity, number):

@@ -219,6 +219,13 @@ Result<void> copy_spool(const machine::Layout& former, const machine::Layout& se
     return error ? failed("copy", error.value(), former.spool()) : Result<void>();
 }
 
+// The converted cluster has another lineage. With this parent its backup continues the former one.
+Result<BackupOwner> former_backup_owner(const machine::Layout& former, const FormerVolume& source) {
+    const auto key = QUORATE_TRY(pki::read_signing_key(former.pki() / pki::signing_key_file));
+    return BackupOwner{source.report.identity.value_or(VolumeIdentity()).lineage, source.epoch(),
+                       source.report.cluster_id, machine::cluster_name(former), key.public_key};
+}
+
 Result<void> write_new_files(const machine::Layout& former, const std::string& etcd) {
     const auto source = QUORATE_TRY(volume_with_all_writes(former));
     QUORATE_TRY(check_no_operation_runs(former));
@@ -241,10 +248,13 @@ Result<void> write_new_files(const machine::Layout& former, const std::string& e
         QUORATE_TRY(pki::note_client(first.pki(), client));
     QUORATE_TRY(convert_migration_state(former, first));
     QUORATE_TRY(copy_spool(former, first));
-    if (source)
-        QUORATE_TRY(stage_copy_as_beginning(first, source->root, [&](const fs::path& to) {
+    if (source) {
+        const auto write = [&](const fs::path& to) {
             return write_snapshot_of(*source, config.setup.etcd, to);
-        }));
+        };
+        const BackupOwner parent = QUORATE_TRY(former_backup_owner(former, *source));
+        QUORATE_TRY(stage_copy_as_beginning(first, source->root, write, parent));
+    }
     // An interrupted `up --from` must be repeated, so that no empty cluster takes its place.
     if (!source && present(former.cluster() / "beginning")) QUORATE_TRY(announce_beginning(first));
     QUORATE_TRY(write_replica_count(first, replicas));
@@ -252,18 +262,35 @@ Result<void> write_new_files(const machine::Layout& former, const std::string& e
     return move_durably(home.path(), converted_files(former.root()));
 }
 
-// A volume that is a disk of its own cannot be moved. Format 2 does not look at it.
+// The earlier program may be started between any two of these moves. The volumes go first, so that
+// it finds its record without them, and waits. Once the record has gone too, it refuses the
+// directory. A volume that is a disk of its own cannot be moved. Format 2 does not look at it.
 Result<void> move_former_files(const machine::Layout& former) {
-    std::vector<fs::path> paths{former.cluster(), former.pki(), former.root() / "backup",
-                                former.spool(), former.client_env()};
-    for (Ordinal replica{0}; replica.value < limits::replicas_max; ++replica.value)
-        paths.push_back(former.replica(replica));
     const fs::path folder = former_files(former.root());
     QUORATE_TRY(make_directory(folder));
-    for (const fs::path& path : paths)
+    for (Ordinal replica{0}; replica.value < limits::replicas_max; ++replica.value) {
+        const fs::path volume = former.replica(replica);
+        if (!present(volume) || !on_one_mount(volume, folder)) continue;
+        // The earlier program makes a volume again that it finds missing.
+        fs::path target = folder / volume.filename();
+        while (present(target))
+            target += ".again";
+        QUORATE_TRY(move_durably(volume, target));
+    }
+    for (const fs::path& path : {former.cluster(), former.pki(), former.root() / "backup",
+                                 former.spool(), former.client_env()})
         if (present(path) && !present(folder / path.filename()) && on_one_mount(path, folder))
             QUORATE_TRY(move_durably(path, folder / path.filename()));
     return {};
+}
+
+// While a majority of the volumes is in its place, the earlier program can take writes, which the
+// copy of an interrupted conversion lacks.
+Result<bool> copy_may_be_outdated(const machine::Layout& former) {
+    if (!present(former.setup())) return false;
+    const auto source = volume_with_all_writes(former);
+    if (!source && source.error().cause == FailureCause::needs_consent) return false;
+    return QUORATE_TRY(source).has_value();
 }
 
 Result<void> move_new_files(const machine::Layout& former) {
@@ -287,6 +314,8 @@ Result<void> convert_up(const fs::path& home, const std::string& etcd) {
     if (machine::is_held(former.run_lock()))
         return cannot_convert(FailureCause::input,
                               "it is in use; run quorate down" + in_dir(former), former);
+    if (present(converted_files(home)) && QUORATE_TRY(copy_may_be_outdated(former)))
+        QUORATE_TRY(remove_tree(converted_files(home)));
     if (!present(converted_files(home))) QUORATE_TRY(write_new_files(former, etcd));
     QUORATE_TRY(move_former_files(former));
     return move_new_files(former);

@@ -1,5 +1,6 @@
 #include "adapters/places/machine/beginning.hpp"
 
+#include "adapters/backup/manifest.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/own_program.hpp"
 #include "adapters/base/random.hpp"
@@ -78,17 +79,22 @@ Result<std::string> stage_beginning(const Layout& layout, const Setup& setup,
 
 Result<Revision> stage_copy_as_beginning(
     const Layout& layout, const std::string& title,
-    const std::function<Result<void>(const std::filesystem::path&)>& write) {
+    const std::function<Result<void>(const std::filesystem::path&)>& write,
+    const std::optional<BackupOwner>& parent) {
     const Setup setup = QUORATE_TRY(kept_setup(layout));
     const agent::RestoreSource target = QUORATE_TRY(source_for(layout, setup, {title, ""}));
     const auto etcd = QUORATE_TRY(process::find_etcd(target.etcd));
     QUORATE_TRY(agent::restore_tool(etcd.path, etcd.version));
     const agent::Staging staging = QUORATE_TRY(agent::Staging::begin_in(beginning_folder(layout)));
     QUORATE_TRY(write(staging.snapshot()));
-    const Revision newest = QUORATE_TRY(revisions::read_content(staging.snapshot())).revision;
-    QUORATE_TRY(staging.commit({{layout.replica(Ordinal{0})}, target.quota, target.tls},
-                               {.title = title, .keeps_revisions = true}));
-    return newest;
+    const auto content = QUORATE_TRY(revisions::read_content(staging.snapshot()));
+    agent::SourceFacts facts{.title = title, .keeps_revisions = true};
+    if (parent)
+        facts.ancestry =
+            with_parent({*parent, content.revision, content.revision},
+                        backup::ancestry_in(content.ancestry, parent->lineage, parent->epoch));
+    QUORATE_TRY(staging.commit({{layout.replica(Ordinal{0})}, target.quota, target.tls}, facts));
+    return content.revision;
 }
 
 Result<void> drop_beginning(const Layout& layout) {

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 
 #include "adapters/base/result.hpp"
@@ -37,9 +38,11 @@ Result<void> announce_beginning(const Layout& layout);
 Result<std::string> stage_beginning(const Layout& layout, const Setup& setup,
                                     const agent::RestoreSource& source, const Warn& warn);
 // The same for the snapshot that `write` makes, whose revisions are kept. Returns the newest.
+// `parent`: the cluster that had this data, if its backups are to count as the new cluster's past.
 Result<Revision> stage_copy_as_beginning(
     const Layout& layout, const std::string& title,
-    const std::function<Result<void>(const std::filesystem::path&)>& write);
+    const std::function<Result<void>(const std::filesystem::path&)>& write,
+    const std::optional<BackupOwner>& parent = std::nullopt);
 
 Result<void> drop_beginning(const Layout& layout);
 
