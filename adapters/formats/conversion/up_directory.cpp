@@ -263,31 +263,36 @@ Result<void> write_new_files(const machine::Layout& former, const std::string& e
 }
 
 // The earlier program may be started between any two of these moves. The volumes go first, so that
-// it finds its record without them, and waits. Once the record has gone too, it refuses the
-// directory. A volume that is a disk of its own cannot be moved. Format 2 does not look at it.
+// it finds its record without them, and waits. Once client.env and the record have gone too, it
+// refuses the directory. A volume that is a disk of its own cannot be moved, and format 2 does not
+// look at it.
 Result<void> move_former_files(const machine::Layout& former) {
+    std::vector<fs::path> paths;
+    for (Ordinal replica{0}; replica.value < limits::replicas_max; ++replica.value)
+        paths.push_back(former.replica(replica));
+    paths.insert(paths.end(), {former.client_env(), former.cluster(), former.pki(),
+                               former.root() / "backup", former.spool()});
     const fs::path folder = former_files(former.root());
     QUORATE_TRY(make_directory(folder));
-    for (Ordinal replica{0}; replica.value < limits::replicas_max; ++replica.value) {
-        const fs::path volume = former.replica(replica);
-        if (!present(volume) || !on_one_mount(volume, folder)) continue;
-        // The earlier program makes a volume again that it finds missing.
-        fs::path target = folder / volume.filename();
+    for (const fs::path& path : paths) {
+        std::error_code no_link;
+        const bool is_converted = fs::read_symlink(path, no_link) == current_certificates;
+        if (is_converted || !present(path) || !on_one_mount(path, folder)) continue;
+        // The earlier program makes again what it finds missing.
+        fs::path target = folder / path.filename();
         while (present(target))
             target += ".again";
-        QUORATE_TRY(move_durably(volume, target));
+        QUORATE_TRY(move_durably(path, target));
     }
-    for (const fs::path& path : {former.cluster(), former.pki(), former.root() / "backup",
-                                 former.spool(), former.client_env()})
-        if (present(path) && !present(folder / path.filename()) && on_one_mount(path, folder))
-            QUORATE_TRY(move_durably(path, folder / path.filename()));
     return {};
 }
 
 // While a majority of the volumes is in its place, the earlier program can take writes, which the
 // copy of an interrupted conversion lacks.
 Result<bool> copy_may_be_outdated(const machine::Layout& former) {
-    if (!present(former.setup())) return false;
+    // A cluster that was founded after the record had been moved is not the one to convert.
+    if (!present(former.setup()) || present(machine::Layout(former_files(former.root())).cluster()))
+        return false;
     const auto source = volume_with_all_writes(former);
     if (!source && source.error().cause == FailureCause::needs_consent) return false;
     return QUORATE_TRY(source).has_value();
