@@ -60,6 +60,7 @@ nav:
           - docs/certificates.md
           - docs/kubernetes/operate.md
       - Back up and restore:
+          - docs/local-backup.md
           - docs/servers/backup.md
           - docs/kubernetes/backup.md
           - docs/stores.md

@@ -23,7 +23,7 @@ core_rules = static_library('core_rules',
   'rules/operations.cpp', 'rules/found_etcd.cpp', 'rules/adoption.cpp', 'rules/server_adoption.cpp',
   'rules/pod_adoption.cpp', 'rules/kubeadm_node.cpp', 'rules/membership_repair.cpp', 'rules/former_data.cpp',
   'rules/backup/kube_keys.cpp',
-  'rules/approval.cpp', 'rules/admission.cpp',
+  'rules/approval.cpp', 'rules/admission.cpp', 'rules/backup/local_backup.cpp',
   include_directories: root, link_with: core_facts,
   override_options: in_eights, dependencies: pure)
 core_claims = static_library('core_claims', 'rules/claims.cpp', 'rules/placement.cpp',

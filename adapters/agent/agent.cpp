@@ -11,6 +11,7 @@
 #include "adapters/agent/health/replica_health.hpp"
 #include "adapters/agent/inbox.hpp"
 #include "adapters/agent/journaling.hpp"
+#include "adapters/agent/local_backup.hpp"
 #include "adapters/agent/loopback_proxy.hpp"
 #include "adapters/agent/members.hpp"
 #include "adapters/agent/outbox.hpp"
@@ -120,7 +121,10 @@ class Agent {
           control_plane_(loop_, config_.control_plane,
                          {std::bind_front(logger(), log::Level::warning),
                           std::bind_front(logger(), log::Level::info), [this] { count_exits(); }}) {
-        if (config_.backup) backup_.emplace(loop_, tasks_, *config_.backup, logger());
+        if (config_.backup) {
+            backup_.emplace(loop_, tasks_, *config_.backup, logger());
+            local_backup_.emplace(loop_, config_, quota_of(settings_), logger());
+        }
         // An etcd that does not share its port could not start beside the proxy.
         if (config_.network.loopback_proxy && config_.etcd_version >= Version{3, 5, 0} &&
             !options_in(config_.extra_arguments).contains("socket-reuse-port"))
@@ -150,6 +154,7 @@ class Agent {
         tasks_.stop();
         control_plane_.kill();
         backup_.reset();
+        local_backup_.reset();
         outbox_.abandon_etcd();
         return ended_;
     }
@@ -188,7 +193,11 @@ class Agent {
                 [this](const std::string& member, std::function<void()> drained) {
                     drain(member, std::move(drained));
                 },
-                std::bind_front(&DbReader::hash, &db_reader_)};
+                std::bind_front(&DbReader::hash, &db_reader_),
+                [this](std::string_view request) -> Result<std::string> {
+                    if (local_backup_) return local_backup_->answer(request);
+                    return refused("has no local backup", "this replica");
+                }};
     }
 
     Outbox::Hooks outbox_hooks() {
@@ -201,6 +210,7 @@ class Agent {
                 warner(),
                 [this](bool wanted) {
                     if (backup_) backup_->run(wanted);
+                    if (local_backup_) local_backup_->run(wanted);
                 },
                 // The core asks only an agent that has one (Settings::backs_up).
                 [this](Backup::Question question) { backup_->ask(std::move(question)); },
@@ -241,6 +251,7 @@ class Agent {
         claim_checks_.follow(
             {state, probing_.prober.latest(), outbox_.etcd_pid(), backup_ ? &*backup_ : nullptr});
         db_reader_.follow(health_.own_status());
+        if (local_backup_) local_backup_->follow(state, health_.own_status());
         control_plane_.follow(state, health_.own_status());
         follow_replacement();
         reporter_.publish();
@@ -265,6 +276,7 @@ class Agent {
             if (backup_) {
                 backup_->follow_readings(claim_checks_.evidence());
                 backup_->refresh();
+                local_backup_->refresh();
             }
             outbox_.exit_for_other_release();
             health_.tick(inbox_.state(), outbox_.etcd_pid());
@@ -272,7 +284,7 @@ class Agent {
             probing_.prober.syncs_take(health_.sync_time_so_far());
             probing_.prober.disk_has_free(health_.disk_free());
             probing_.prober.live_data_takes(db_reader_.live_size());
-            probing_.prober.backup_has_read(backup_ ? backup_->read_up_to() : std::nullopt);
+            probing_.prober.backup_has_read(read_by_backups());
             follow_state();  // indexes change without events; this shows them to people
             stop_.tick(inbox_.state(), outbox_.etcd_pid() != 0);
             reporter_.tick(inbox_.now());
@@ -281,16 +293,27 @@ class Agent {
         });
     }
 
+    std::optional<Revision> read_by_backups() const {
+        if (!backup_) return std::nullopt;
+        const auto remote = backup_->read_up_to();
+        const auto local = local_backup_->read_up_to();
+        return remote && local ? std::min(remote, local) : std::max(remote, local);
+    }
+
     StatusExtras status_extras() const {
+        BackupReport backup = backup_ ? backup_->report() : BackupReport();
+        if (local_backup_) backup.local = {local_backup_->report()};
         std::vector<Finding> problems = health_.problems(inbox_.state());
         if (auto unread = feed_.problem()) problems.push_back(std::move(*unread));
+        if (auto failing = is_off(backup) ? local_backup_->problem() : std::nullopt)
+            problems.insert(problems.begin(), std::move(*failing));
         return {.etcd_pid = outbox_.etcd_pid(),
                 .latest = health_.latest(),
                 .control_plane = control_plane_.report(),
                 .etcd_trusts = outbox_.etcd_trusts(),
                 .certificate = health_.certificate_warning(inbox_.state(), outbox_.etcd_trusts()),
                 .former_data = outbox_.former_data().found(),
-                .backup = backup_ ? backup_->report() : BackupReport(),
+                .backup = std::move(backup),
                 .problems = std::move(problems),
                 .sync_time = health_.sync_time(),
                 .build = config_.release};
@@ -378,6 +401,7 @@ class Agent {
     StopRequest stop_;
     ControlPlane control_plane_;
     std::optional<Backup> backup_;
+    std::optional<LocalBackup> local_backup_;  // whenever there is `backup_`
     std::optional<LoopbackProxy> proxy_;
     std::uint64_t ticks_ = 0;
     bool leaves_ = false;

@@ -19,6 +19,8 @@ constexpr Span exchange_deadline = seconds(1);
 constexpr Span drain_deadline = seconds(2);
 // An agent that misses it costs its member a stall, so a busy one gets time.
 constexpr Span hash_request_deadline = seconds(4);
+// A stopping agent waits for such a request, whose answer is at most a few MiB.
+constexpr Span local_backup_deadline = seconds(3);
 constexpr Span asking_period = milliseconds(200);
 constexpr Span warn_period = minutes(1);
 
@@ -66,6 +68,7 @@ Result<void> Peers::start(const Facts& facts) {
         loop_.post([this, why, what] { doubt(peer::name_of(why), what); });
     };
     if (hooks_.hash) handlers.hash = hooks_.hash;
+    if (hooks_.local_backup) handlers.local_backup = hooks_.local_backup;
     if (hooks_.drain)
         handlers.drain = [this](std::string_view member) {
             const auto drained = std::make_shared<std::promise<void>>();
@@ -90,6 +93,13 @@ void ask_to_drain(const AgentConfig& config, Ordinal replica, MemberId member) {
 AskForHash line_for_hashes(const AgentConfig& config, Ordinal replica) {
     return [client = client_of(config, replica)](const peer::HashRequest& request) {
         return client->hash(request, hash_request_deadline);
+    };
+}
+
+std::function<Result<std::string>(std::string)> line_for_local_backup(const AgentConfig& config,
+                                                                      Ordinal replica) {
+    return [client = client_of(config, replica)](std::string request) {
+        return client->local_backup(std::move(request), local_backup_deadline);
     };
 }
 

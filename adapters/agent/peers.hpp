@@ -55,6 +55,8 @@ class Peers {
         std::function<void(const std::string& member, std::function<void()> drained)> drain = {};
         // On the thread of peer::Server; see its Handlers.
         std::function<peer::HashProgress(Ordinal, const peer::HashRequest&)> hash = {};
+        // On a worker of peer::Server; see its Handlers.
+        std::function<Result<std::string>(std::string_view)> local_backup = {};
     };
 
     // `boot`: a random number, new at each start of the agent.
@@ -132,6 +134,10 @@ void ask_to_drain(const AgentConfig& config, Ordinal replica, MemberId member);
 
 // Has a connection of its own to the agent of `replica`. Any thread may call.
 AskForHash line_for_hashes(const AgentConfig& config, Ordinal replica);
+
+// The same for requests about its local backup (adapters/backup/local_copy.hpp).
+std::function<Result<std::string>(std::string)> line_for_local_backup(const AgentConfig& config,
+                                                                      Ordinal replica);
 
 // Opens a new connection to the agent of `replica`. Any thread may call.
 Result<void> reach_agent(const AgentConfig& config, Ordinal replica, Span deadline);

@@ -23,6 +23,25 @@ constexpr std::chrono::seconds usual_store_answer(1);  // a later one is not awa
 constexpr std::chrono::milliseconds one_pause(500);
 constexpr std::uint64_t room_for_wal = 128 << 20;  // etcd allocates two files of 64 MB at a time
 
+// Takes the changes that the local backup has no room for.
+class Nowhere final : public store::ObjectStore {
+  public:
+    Result<std::vector<store::Object>> objects() override { return {}; }
+    Result<void> read(const std::string& name, const store::Sink&) override {
+        return refused("the object does not exist", name);
+    }
+    Result<std::unique_ptr<store::Upload>> create(const std::string&) override {
+        return std::make_unique<Discarded>();
+    }
+    Result<void> remove(const std::string&) override { return {}; }
+
+  private:
+    struct Discarded final : store::Upload {
+        Result<void> write(std::string_view) override { return {}; }
+        Result<void> finish() override { return {}; }
+    };
+};
+
 bool is_other_cluster(const Origin& before, const Origin& now) {
     return now.lineage != before.lineage || now.epoch != before.epoch ||
            (before.etcd_cluster != ClusterId{} && now.etcd_cluster != before.etcd_cluster);
@@ -43,7 +62,8 @@ ContinuousBackup::ContinuousBackup(ContinuousBackupOptions options, const Spool&
       drill_(drill),
       report_(report),
       stop_requested_(stop_requested),
-      former_(spool.noted_for(options_.store)) {
+      former_(spool.noted_for(options_.store)),
+      store_(options_.local) {
     if (former_) last_signer_ = former_->snapshot.signer;
 }
 
@@ -57,7 +77,8 @@ BackupEvent ContinuousBackup::observe() {
     BackupRunFacts facts{.now = clock::since_boot(), .stop_requested = stop_requested_ != 0};
     facts.drill_is_scheduled = drill_.is_scheduled();
     if (!tail_) return {facts};
-    facts.snapshot_is_scheduled = clock::wall() >= report_.progress.next_snapshot;
+    facts.snapshot_is_scheduled =
+        clock::wall() >= report_.progress.next_snapshot || needs_local_snapshot();
     facts.has_unwritten = tail_->has_unwritten();
     facts.write_is_due = tail_->is_due();
     facts.memory_is_full = tail_->is_full();
@@ -66,6 +87,14 @@ BackupEvent ContinuousBackup::observe() {
     facts.read_until = tail_->read_until();
     facts.written_until = tail_->written_until();
     return {facts};
+}
+
+bool ContinuousBackup::needs_local_snapshot() const {
+    if (!options_.local) return false;
+    const auto chain = options_.local->chain(tail_->snapshot().name);
+    const auto disk = options_.local->disk();
+    return lacks_room_for_changes_ || !chain || !chain->is_whole ||
+           (disk && is_outgrown(*chain, local_room(*disk)));
 }
 
 void ContinuousBackup::decided(const BackupRun& state, std::span<const RuleId> rules) {
@@ -159,7 +188,8 @@ Result<std::filesystem::path> ContinuousBackup::room_for(std::uint64_t bytes) co
     const std::filesystem::path& own = options_.workplace;
     const auto room = check_room(own, own == temporary ? bytes : bytes + room_for_wal);
     if (room) return own;
-    if (!error && !on_one_mount(own, temporary) && check_room(temporary, bytes)) return temporary;
+    if (!error && !options_.local && !on_one_mount(own, temporary) && check_room(temporary, bytes))
+        return temporary;
     return tl::unexpected(room.error());
 }
 
@@ -168,6 +198,7 @@ BackupOutcome ContinuousBackup::connect() {
     if (member && member->origin.etcd_cluster == ClusterId{})
         member = unavailable("does not answer", member->origin.member);
     if (!member) return report_.failed(BackupTask::connect, member.error());
+    if (options_.local) member->signing_key.clear();  // see is_local_backup()
     auto protection = protection_of(*member, options_.recipients);
     if (!protection) return report_.failed(BackupTask::connect, protection.error());
     protection->identity = options_.identity;
@@ -187,7 +218,8 @@ BackupOutcome ContinuousBackup::read_member() {
     const Span during = stop_requested_ != 0 ? last_read : one_read;
     const Instant began = clock::since_boot();
     const Instant read_from = clock::wall();
-    auto answer = client.changes_after(tail_->reached(), during);
+    auto answer = client.changes_after(
+        tail_->reached(), during, stop_requested_ != 0 ? Span{} : std::exchange(read_pause_, {}));
     const Instant read_until = clock::wall();
     const Span took = clock::since_boot() - began;
 
@@ -201,8 +233,10 @@ BackupOutcome ContinuousBackup::read_member() {
             "named "
             "after the backup's certificate (docs/servers/clients.md#authentication)");
     auto* next = std::get_if<etcd::NextChanges>(&answer);
-    if (const auto* no = std::get_if<Refused>(&answer); no && no->refusal == Refusal::compacted)
+    if (const auto* no = std::get_if<Refused>(&answer); no && no->refusal == Refusal::compacted) {
+        was_overtaken_ = true;
         return BackupOutcome::compacted;
+    }
     if (next == nullptr) return fail_with("did not return the latest changes");
     // Unlike the member's own revision, this one covers all that a client was acknowledged.
     const auto read = status.serves ? client.committed_revision(member_deadline) : Unknown{};
@@ -224,6 +258,8 @@ BackupOutcome ContinuousBackup::read_member() {
     const Revision last = next->changes.empty() ? tail_->reached() : next->changes.back().revision;
     const Instant complete_until =
         committed != nullptr && last >= *committed ? read_until : std::min(read_from, read_until);
+    if (!was_overtaken_)
+        read_pause_ = pause_between_batches(last.value - tail_->reached().value, took);
     if (!tail_->take(client, std::move(next->changes), read_until, complete_until))
         return BackupOutcome::rolled_back;
     return confirm(status, was_cut_short({.planned = during,
@@ -246,6 +282,7 @@ BackupOutcome ContinuousBackup::confirm(const MemberStatus& status, bool was_cut
 }
 
 void ContinuousBackup::note_position() const {
+    if (options_.local) return;  // it has no spool
     Position position = tail_->position(report_.stored_until());
     position.store = options_.store;
     spool_.note(position);
@@ -259,7 +296,14 @@ BackupOutcome ContinuousBackup::write_spool() {
 }
 
 BackupOutcome ContinuousBackup::write_store() {
-    const auto size = tail_->write(*store_);
+    Nowhere nowhere;
+    auto size = tail_->write(lacks_room_for_changes_ ? nowhere : *store_);
+    // No snapshot is taken while changes wait, and only a snapshot lets this chain be dropped.
+    if (!size && options_.local && size.error().cause == FailureCause::full_disk) {
+        report_.warn(text_of(size.error()) + "; goes on with a new snapshot");
+        lacks_room_for_changes_ = true;
+        size = tail_->write(nowhere);
+    }
     if (!size) return report_.failed(BackupTask::write_store, size.error());
     report_.progress.stored_bytes += *size;
     stored_ = tail_->written();
@@ -289,6 +333,7 @@ BackupOutcome ContinuousBackup::resume() {
 BackupOutcome ContinuousBackup::follow(Tail tail) {
     tail_ = std::move(tail);
     stored_ = tail_->written();
+    lacks_room_for_changes_ = false;
     const Manifest& snapshot = tail_->snapshot();
     last_signer_ = snapshot.signer;
     RunProgress& progress = report_.progress;
@@ -363,14 +408,29 @@ ContinuousBackup::Work ContinuousBackup::look_up() {
     };
 }
 
+// Each attempt makes the member send its whole database, so a snapshot that was too large for the
+// local backup is tried again only when the database has shrunk or the room has grown.
+Result<NewSnapshot> ContinuousBackup::snapshot_of_member(const Source& source,
+                                                         HistoryPosition differs_at) {
+    etcd::Client& client = *source.member.client;
+    const MemberStatus status = client.status(member_deadline);
+    const Bytes room = options_.local ? local_room(QUORATE_TRY(options_.local->disk())) : Bytes{};
+    if (unfit_ && status.db_size_in_use.value >= unfit_->database.value / 10 * 9 &&
+        room.value <= unfit_->room.value / 10 * 11)
+        return tl::unexpected(unfit_->why);
+    const auto workplace = QUORATE_TRY(room_for(status.db_size.value));
+    auto taken = backup::take_snapshot(client, source.member.origin, *store_, workplace,
+                                       source.protection, differs_at, source.member.data);
+    unfit_.reset();
+    if (!taken && options_.local && taken.error().cause == FailureCause::full_disk)
+        unfit_ = Unfit{status.db_size_in_use, room, taken.error()};
+    return taken;
+}
+
 ContinuousBackup::Work ContinuousBackup::take_snapshot() {
     source_.protection.has_endorsed = last_signer_ == source_.protection.signing_key.public_key;
     return [this, source = source_, differs_at = differs_at_]() -> Conclusion {
-        etcd::Client& client = *source.member.client;
-        const auto workplace = room_for(client.status(member_deadline).db_size.value);
-        if (!workplace) return failing(BackupTask::take_snapshot, workplace.error());
-        auto taken = backup::take_snapshot(client, source.member.origin, *store_, *workplace,
-                                           source.protection, differs_at, source.member.data);
+        auto taken = snapshot_of_member(source, differs_at);
         if (!taken) return failing(BackupTask::take_snapshot, taken.error());
         auto tail = std::make_shared<TailWriter>(std::move(*taken), source.protection);
         return [this, tail] {

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "adapters/backup/drill.hpp"
+#include "adapters/backup/local_store.hpp"
 #include "adapters/backup/member.hpp"
 #include "adapters/backup/retention.hpp"
 #include "adapters/backup/run_reporter.hpp"
@@ -30,7 +31,8 @@ struct ContinuousBackupOptions {
     std::optional<Retention> keep;
     std::filesystem::path workplace;  // for copies of the database; without room there, $TMPDIR
     BackupRunSettings rules;
-    std::string identity = {};  // as in Protection
+    std::string identity = {};               // as in Protection
+    std::shared_ptr<LocalStore> local = {};  // the store, if this is the local backup
 };
 
 class ContinuousBackup final : public BackupPorts {
@@ -44,8 +46,8 @@ class ContinuousBackup final : public BackupPorts {
 
   private:
     using Tail = std::shared_ptr<TailWriter>;
-    // Work uses no member of this class but `options_`, `spool_`, `store_` and the warnings of
-    // `report_`.
+    // Work uses no member of this class but `options_`, `spool_`, `store_`, `unfit_` and the
+    // warnings of `report_`.
     using Work = StoreTask::Work;
     using Conclusion = StoreTask::Conclusion;
 
@@ -63,6 +65,9 @@ class ContinuousBackup final : public BackupPorts {
     std::nullopt_t start(BackupTask task, Work work);
     Conclusion failing(BackupTask task, Failure failure);
     Result<std::filesystem::path> room_for(std::uint64_t bytes) const;
+
+    bool needs_local_snapshot() const;
+    Result<NewSnapshot> snapshot_of_member(const Source& source, HistoryPosition differs_at);
 
     BackupOutcome connect();
     BackupOutcome read_member();
@@ -90,7 +95,7 @@ class ContinuousBackup final : public BackupPorts {
     const volatile std::sig_atomic_t& stop_requested_;
     const std::optional<Position> former_;  // where the run before this one ended
 
-    std::unique_ptr<store::ObjectStore> store_;  // the first send_spool that succeeds has opened it
+    std::shared_ptr<store::ObjectStore> store_;  // the first send_spool that succeeds has opened it
     Source source_;
     std::string last_signer_;  // of a snapshot that this writer knows to have been in the store
     Tail tail_;                // null: no chain is followed
@@ -100,6 +105,17 @@ class ContinuousBackup final : public BackupPorts {
     bool spool_is_unchecked_ = false;  // it may hold changes of such a chain
     // The member has other changes than the store at this revision; zero: not known to.
     HistoryPosition differs_at_;
+    Span read_pause_;             // for the next read
+    bool was_overtaken_ = false;  // by a compaction, in this run
+
+    // Only for the local backup.
+    struct Unfit {
+        Bytes database;  // in use, when its snapshot did not fit
+        Bytes room;
+        Failure why;
+    };
+    std::optional<Unfit> unfit_;
+    bool lacks_room_for_changes_ = false;  // `tail_` gets no more, and waits for a new snapshot
 
     StoreTask store_task_;  // is the last member, because it waits for its thread
 };

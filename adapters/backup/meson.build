@@ -1,6 +1,6 @@
 adapters_backup = static_library('adapters_backup',
   'candidates.cpp', 'deletion.cpp', 'endorsement.cpp', 'manifest.cpp', 'packed.cpp', 'read_back.cpp', 'retention.cpp', 'schedule.cpp',
-  'snapshot.cpp', 'spool.cpp', 'tail.cpp', 'tail_writer.cpp',
+  'local_copy.cpp', 'local_store.cpp', 'snapshot.cpp', 'spool.cpp', 'tail.cpp', 'tail_writer.cpp',
   include_directories: root,
   link_with: [adapters_object_store, adapters_pki, adapters_revisions],
   dependencies: [optimized, json], override_options: together)

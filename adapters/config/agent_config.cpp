@@ -9,6 +9,7 @@ AgentConfig config_with(const Choices& choices) {
     config.policy = choices.policy;
     config.journal_bytes_max = choices.journal_bytes_max.value;
     config.desired_wait = choices.desired_wait;
+    config.local_backup = choices.local_backup;
     return config;
 }
 

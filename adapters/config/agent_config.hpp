@@ -96,6 +96,7 @@ struct AgentConfig {
     GenerationSpec generation;
     std::optional<process::KeptProgram> control_plane;
     std::optional<BackupSpec> backup;
+    bool local_backup = true;  // Choices::local_backup; it needs `backup`
     RestoreSpec restore;
     std::optional<CertificatesSpec> certificates;  // none: another program manages them
 };

@@ -21,9 +21,10 @@ constexpr Span span_max = hours(24 * 365);
 constexpr Bytes journal_least{std::uint64_t{1} << 20};  // a snapshot and a tail must fit
 
 using Arguments = std::vector<std::string>;
-using Field = std::variant<Span Policy::*, bool Policy::*, Bytes Policy::*, Span Choices::*,
-                           std::uint32_t Choices::*, Bytes Choices::*, Arguments Choices::*,
-                           std::string Choices::*, std::optional<Bytes> Choices::*>;
+using Field =
+    std::variant<Span Policy::*, bool Policy::*, Bytes Policy::*, Span Choices::*,
+                 std::uint32_t Choices::*, Bytes Choices::*, Arguments Choices::*,
+                 std::string Choices::*, std::optional<Bytes> Choices::*, bool Choices::*>;
 
 struct Key {
     const char* name;
@@ -70,6 +71,7 @@ constexpr Key keys[] = {
     {"election_timeout",     &Choices::election_timeout,    milliseconds(100), "etcd's election timeout, of which the heartbeat interval is a tenth"},
     {"election_timeout_max", &Choices::election_timeout_max, none, "servers raise election_timeout up to this when their disks are slow"},
     {"etcd_arguments",       &Choices::etcd_arguments,      none, "extra arguments for etcd; flags that quorate manages are refused"},
+    {"local_backup",         &Choices::local_backup,        none, "on: the replicas keep a continuous backup in a tenth of their own disks, and in at most four times the quota"},
     {"backup_store",         &Choices::backup_store,        none, "store for the continuous backup; set by quorate up --backup or quorate backup enable"},
     {"backup_schedule",      &Choices::backup_schedule,     none, "when the backup takes a new snapshot: an interval (6h) or a cron schedule (@daily, 0 3 * * *); daily if unset"},
     {"backup_keep",          &Choices::backup_keep,         none, "retention rules; the backup deletes snapshots that match none of them"},
@@ -187,6 +189,7 @@ auto with_field(Choosable& choices, const Key& key, const Use& use) {
         auto operator()(Span Policy::*field) const { return use(choices.policy.*field); }
         auto operator()(bool Policy::*field) const { return use(choices.policy.*field); }
         auto operator()(Bytes Policy::*field) const { return use(choices.policy.*field); }
+        auto operator()(bool Choices::*field) const { return use(choices.*field); }
         auto operator()(Span Choices::*field) const { return use(choices.*field); }
         auto operator()(std::uint32_t Choices::*field) const { return use(choices.*field); }
         auto operator()(Bytes Choices::*field) const { return use(choices.*field); }

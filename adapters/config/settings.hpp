@@ -33,8 +33,9 @@ struct Choices {
     Span election_timeout = seconds(1);  // as etcd's default
     Span election_timeout_max = seconds(5);
     std::vector<std::string> etcd_arguments;  // beside those that quorate manages
-    std::string backup_store;                 // empty: no continuous backup
-    std::string backup_schedule;              // empty: each day
+    bool local_backup = true;
+    std::string backup_store;     // empty: no continuous backup
+    std::string backup_schedule;  // empty: each day
     std::string backup_keep;
     std::string backup_drill;       // empty: none
     std::string backup_encrypt_to;  // public keys, separated by spaces

@@ -1,13 +1,16 @@
 #include "adapters/etcd/changes.hpp"
 
+#include <thread>
 #include <utility>
 
+#include "adapters/clock/clock.hpp"
 #include "adapters/etcd/methods.hpp"
 
 namespace quorate::etcd {
 namespace {
 
 constexpr Span next_revision_deadline = minutes(1);
+constexpr std::size_t batches_size_max = 32 << 20;  // bytes
 
 struct WatchPlan {
     Revision from;
@@ -16,6 +19,7 @@ struct WatchPlan {
     // etcd takes quadratic time to split an answer, so this is only for one that is too large.
     bool in_fragments = false;
     bool ends_at_news = false;
+    bool ends_when_caught_up = false;  // with the member's revision at the start, if that is news
 };
 
 // One watch that has ended, with what it delivered.
@@ -69,6 +73,8 @@ class EndedWatch {
             add(event);
         if (!response.fragment()) whole_ = all_.size();
         if (size_ > size_max || (plan_.ends_at_news && has_news())) return Unknown{"enough"};
+        if (plan_.ends_when_caught_up && has_news() && all_[whole_ - 1].revision >= *newest_)
+            return Unknown{"enough"};
         return std::nullopt;
     }
 
@@ -138,6 +144,32 @@ Answer<NextChanges> read_changes_after(Link& link, Revision known, Span during) 
     if (watch.is_good() && !watch.has_news() && watch.member_was_ahead())
         return read_late_revision(link, known, is_large);
     return std::move(watch).answer();
+}
+
+// Whatever is unusual ends the batches. The next read begins there, and deals with it.
+Answer<NextChanges> read_changes_in_batches(Link& link, Revision known, Span during, Span pause) {
+    const Instant end = clock::since_boot() + during;
+    std::optional<NextChanges> all;
+    std::size_t size = 0;
+    while (size < batches_size_max) {
+        const Span left = std::max(end - clock::since_boot(), pause);
+        EndedWatch watch(
+            link, {.from = known, .during = left, .known = known, .ends_when_caught_up = true});
+        if (!watch.is_good() || !watch.has_news()) break;
+        auto batch = std::get<NextChanges>(std::move(watch).answer());
+        const bool is_first = !all;
+        if (is_first) all = NextChanges{{}, batch.newest};
+        for (Change& change : batch.changes) {
+            if (!is_first && change.revision == known) continue;
+            size += change.record.size();
+            all->changes.push_back(std::move(change));
+        }
+        known = all->changes.back().revision;
+        if (clock::since_boot() >= end) break;
+        std::this_thread::sleep_for(std::chrono::microseconds(pause.us));
+    }
+    if (all) return std::move(*all);
+    return read_changes_after(link, known, std::max(end - clock::since_boot(), pause));
 }
 
 }  // namespace quorate::etcd

@@ -9,5 +9,6 @@ namespace quorate::etcd {
 // As Client::changes() and Client::changes_after().
 Answer<std::vector<Change>> read_changes(Link& link, Revision from, Span during);
 Answer<NextChanges> read_changes_after(Link& link, Revision known, Span during);
+Answer<NextChanges> read_changes_in_batches(Link& link, Revision known, Span during, Span pause);
 
 }  // namespace quorate::etcd

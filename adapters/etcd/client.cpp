@@ -475,7 +475,8 @@ Answer<std::vector<Change>> Client::changes(Revision from, Span during) {
     return read_changes(*wire_->link, from, during);
 }
 
-Answer<NextChanges> Client::changes_after(Revision known, Span during) {
+Answer<NextChanges> Client::changes_after(Revision known, Span during, Span pause) {
+    if (pause != Span{}) return read_changes_in_batches(*wire_->link, known, during, pause);
     return read_changes_after(*wire_->link, known, during);
 }
 

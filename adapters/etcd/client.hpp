@@ -158,7 +158,8 @@ class Client {
     // The same for a reader that must lose nothing. If the member has a later revision, it returns
     // at least one or fails, and takes up to a minute longer for that. Refusal::compacted also
     // means that a revision is too large to be read: in both cases only a snapshot leads past it.
-    Answer<NextChanges> changes_after(Revision known, Span during);
+    // With a `pause`, it reads what has gathered after each such time, which costs etcd less.
+    Answer<NextChanges> changes_after(Revision known, Span during, Span pause = {});
     // Makes the changes of one revision once more, in one transaction. Their leases must exist.
     // Returns the revision that this made.
     Answer<Revision> repeat(const std::vector<Change>& changes, Span deadline);

@@ -13,6 +13,8 @@ namespace {
 
 // The first request opens a session, and the second one reports in it.
 constexpr int attempts_max = 2;
+// Holds the names of all files of a local backup.
+constexpr std::size_t local_backup_answer_max = std::size_t{16} << 20;
 
 http::Request request_to(const Address& address, std::string_view path) {
     http::Request request{"https://" + to_text(address) + std::string(path)};
@@ -56,6 +58,7 @@ struct Client::Wire {
     Result<http::Response> fetch(std::string_view path, std::string body, Span deadline) {
         http::Request request = request_to(address, path);
         request.body = std::move(body);
+        if (path == local_backup_path) request.body_max = local_backup_answer_max;
         request.secure = [this](ssl_ctx_st* context) { equip(context, pem.get(), judge); };
         why_not.reset();
         auto response = http.fetch(request, deadline);
@@ -114,6 +117,11 @@ Result<void> Client::drain(MemberId member, Span deadline) {
 Result<HashProgress> Client::hash(const HashRequest& request, Span deadline) {
     QUORATE_TRY(wire_->look_at_files());
     return hash_progress_in(QUORATE_TRY(wire_->post(hash_path, to_wire(request), deadline)).body);
+}
+
+Result<std::string> Client::local_backup(std::string request, Span deadline) {
+    QUORATE_TRY(wire_->look_at_files());
+    return QUORATE_TRY(wire_->post(local_backup_path, std::move(request), deadline)).body;
 }
 
 Result<void> Client::reach(Span deadline) {

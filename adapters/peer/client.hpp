@@ -33,6 +33,10 @@ class Client {
     // Also refused by an agent of a release that hashes no file.
     Result<HashProgress> hash(const HashRequest& request, Span deadline);
 
+    // Both texts are those of adapters/backup/local_copy.hpp. Also refused by an agent of a release
+    // that has no local backup.
+    Result<std::string> local_backup(std::string request, Span deadline);
+
     // Whether both ends trust each other; reports nothing. Fails as exchange() does.
     Result<void> reach(Span deadline);
 

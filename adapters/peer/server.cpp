@@ -11,6 +11,7 @@
 #include "adapters/http/server.hpp"
 #include "adapters/peer/trust.hpp"
 #include "adapters/peer/wire.hpp"
+#include "core/base/limits.hpp"
 
 namespace quorate::peer {
 namespace {
@@ -77,6 +78,23 @@ struct Server::Running {
                 "application/x-protobuf"};
     }
 
+    void answer_later(const http::Call& call, http::Respond respond) {
+        if (call.path != local_backup_path || !has_listed_key(call)) return respond(answer(call));
+        // Each other agent sends one request at a time, unless its earlier ones have timed out.
+        if (disk_requests > 2 * limits::replicas_max) return respond({503, "the disk is busy"});
+        if (!disk_reader) disk_reader = std::make_unique<Tasks>(loop, 1);
+        ++disk_requests;
+        disk_reader->run([this, request = std::string(call.body), respond = std::move(respond)] {
+            const auto found = handlers.local_backup(request);
+            const http::Page page = found ? http::Page{200, *found, "application/octet-stream"}
+                                          : http::Page{404, found.error().what};
+            return std::function<void()>([this, respond, page] {
+                --disk_requests;
+                respond(page);
+            });
+        });
+    }
+
     http::Page hash(const http::Call& call) const {
         const auto request = hash_request_in(call.body);
         if (!request) return {400, request.error().what};
@@ -99,11 +117,11 @@ struct Server::Running {
         QUORATE_TRY(tls());
         auto started =
             http::Server::start(loop, to_text(address),
-                                {.answer = [this](const http::Call& call) { return answer(call); },
-                                 .method = "POST",
+                                {.method = "POST",
                                  .body_max = report_size_max,
                                  .kept = connection_age_max,
                                  .tls = [this] { return tls().value_or(nullptr); },
+                                 .answer_later = std::bind_front(&Running::answer_later, this),
                                  .is_known = std::bind_front(&Running::has_listed_key, this),
                                  .is_expected = pem.server_keys().has_address});
         if (!started)
@@ -134,6 +152,8 @@ struct Server::Running {
     std::shared_ptr<ssl_ctx_st> context;
     Loop loop;
     std::unique_ptr<http::Server> http;
+    std::size_t disk_requests = 0;  // that wait for their answer
+    std::unique_ptr<Tasks> disk_reader;
     std::thread thread;
 };
 

@@ -36,6 +36,9 @@ struct Handlers {
     // Client::hash(). Must not wait.
     std::function<HashProgress(Ordinal from, const HashRequest&)> hash =
         [](Ordinal, const HashRequest&) { return ContentHash{}; };
+    // Client::local_backup(). It reads a disk, which may hang, so a thread of its own calls it.
+    std::function<Result<std::string>(std::string_view request)> local_backup =
+        [](std::string_view) { return refused("has no local backup", "this replica"); };
 };
 
 class Server {

@@ -25,6 +25,7 @@ inline constexpr std::string_view report_path = "/report";
 // Asks an agent to drain its member, which is about to be removed. The body is hex(member id).
 inline constexpr std::string_view drain_path = "/drain";
 inline constexpr std::string_view hash_path = "/hash";
+inline constexpr std::string_view local_backup_path = "/local-backup";
 
 std::string to_wire(const HashRequest& request);
 std::string to_wire(const HashProgress& progress);

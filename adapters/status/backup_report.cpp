@@ -5,6 +5,7 @@
 #include "adapters/json/field.hpp"
 #include "adapters/json/reader.hpp"
 #include "adapters/metrics/backup.hpp"
+#include "core/rules/backup/local_backup.hpp"
 
 template <>
 struct quorate::JsonFields<quorate::agent::BackupProgress> {
@@ -26,8 +27,32 @@ struct quorate::JsonFields<quorate::agent::BackupProgress> {
     }
 };
 
+template <>
+struct quorate::JsonFields<quorate::agent::LocalCopy> {
+    static void of(auto& field, auto& x) {
+        field("replica", x.replica);
+        field("on", x.is_on);
+        field("writes", x.writes);
+        field("store", x.store);
+        field("since_us", x.since);
+        field("until_us", x.until);
+        field("bytes", x.size);
+        field("share_bytes", x.share);
+        field("trouble", x.trouble);
+        field("lacks_room", x.lacks_room);
+        field("failed", x.has_failed);
+    }
+};
+
 namespace quorate::agent {
 namespace {
+
+std::vector<LocalExtent> extents_of(const std::vector<LocalCopy>& copies) {
+    std::vector<LocalExtent> all;
+    for (const LocalCopy& copy : copies)
+        all.push_back({copy.since, copy.until});
+    return all;
+}
 
 nlohmann::json object_in_report(const std::string& text) {
     nlohmann::json json = parse_json(text, small_file_max);
@@ -35,6 +60,15 @@ nlohmann::json object_in_report(const std::string& text) {
 }
 
 }  // namespace
+
+bool is_current(const LocalCopy& copy, const std::vector<LocalCopy>& all) {
+    return is_current(LocalExtent{copy.since, copy.until}, extents_of(all));
+}
+
+std::optional<LocalCopy> best_of(const std::vector<LocalCopy>& copies) {
+    const auto best = best_copy(extents_of(copies));
+    return best ? std::optional(copies[*best]) : std::nullopt;
+}
 
 BackupProgress parse_backup_progress(const std::string& text) {
     const nlohmann::json json = object_in_report(text);
@@ -59,6 +93,7 @@ nlohmann::json backup_json(const BackupReport& report) {
     using nlohmann::json;
     json all = object_in_report(report.progress.json);
     all["running"] = report.running;
+    all["local"] = encoded(report.local);
     all.erase("problem");  // the report may come from another pod, and only the agent judges it
     if (report.store.empty()) {
         all["state"] = report.known ? "none" : "unknown";
@@ -84,6 +119,7 @@ BackupReport backup_in(const nlohmann::json& json) {
                             json.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace)),
                         .health = decoded<BackupHealth>(field(json, "/state"))};
     if (field(json, "/age_us").is_number()) report.age = Span{number_field(json, "/age_us")};
+    report.local = decoded<std::vector<LocalCopy>>(field(json, "/local"));
     return report;
 }
 

@@ -5,6 +5,7 @@
 #include <nlohmann/json_fwd.hpp>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "core/findings.hpp"
 #include "core/rules/backup/health.hpp"
@@ -38,6 +39,26 @@ BackupProgress parse_backup_progress(const std::string& text);
 BackupProgress with_trouble(const BackupProgress& progress, const std::string& trouble,
                             const std::string& next_step = {});
 
+// One replica's copy of the local backup (core/rules/backup/local_backup.hpp).
+struct LocalCopy {
+    Ordinal replica;
+    bool is_on = false;
+    bool writes = false;     // this replica runs the backup program
+    std::string store = {};  // as a command on that replica names it
+    Instant since = {};      // wall times of its oldest and its newest state; zero: it is empty
+    Instant until = {};
+    Bytes size = {};
+    Bytes share = {};
+    std::string trouble = {};  // empty: there is none
+    bool lacks_room = false;
+    bool has_failed = false;  // the trouble lasts
+};
+
+bool is_current(const LocalCopy& copy, const std::vector<LocalCopy>& all);
+// The one to restore from. nullopt: all are empty.
+std::optional<LocalCopy> best_of(const std::vector<LocalCopy>& copies);
+
+// Of the remote backup, except for `local`.
 struct BackupReport {
     bool known = false;      // the settings have been read
     std::string store = {};  // empty: the backup is off
@@ -50,6 +71,7 @@ struct BackupReport {
     std::optional<Span> age = {};  // of the newest state in the store
     std::optional<Finding> problem = {};
     WrittenSnapshot written = {};
+    std::vector<LocalCopy> local = {};  // an agent reports its own, and a cluster has those of all
 };
 
 inline bool is_off(const BackupReport& report) { return report.known && report.store.empty(); }

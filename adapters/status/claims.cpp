@@ -147,6 +147,19 @@ CheckResult check_backup_runs(const BackupReport& backup) {
     return result;
 }
 
+// No replica reads the local backup back, so that backup can refute the claim, but not prove it.
+void name_failed_local_backups(std::vector<ClaimVerdict>& claims,
+                               const std::vector<LocalCopy>& copies) {
+    const auto claim = std::ranges::find(claims, HealthClaim::restorable, &ClaimVerdict::claim);
+    for (const LocalCopy& copy : copies) {
+        if (!copy.has_failed) continue;
+        claim->truth = Truth::fails;
+        CheckResult& cause =
+            claim->causes.emplace_back(CheckResult{Check::backup_runs, Truth::fails, copy.replica});
+        cause.what = "it keeps no current local backup: " + copy.trouble;
+    }
+}
+
 // While a downgrade is enabled, etcd lets no member of the running release join
 // [v3.6.16 etcdserver/cluster_util.go allowedVersionRange].
 void doubt_replacements(std::vector<CheckResult>& results, const ClusterStatus& status) {
@@ -328,6 +341,7 @@ void add_claims(ClusterStatus& status, const std::vector<CheckResult>& outside) 
     facts.results.push_back(check_voters(status));
     facts.results.push_back(check_backup_runs(status.backup));
     status.claims = judge_claims(facts);
+    if (is_off(status.backup)) name_failed_local_backups(status.claims, status.backup.local);
     status.restorable_age = restorable_age(status);
     for (Finding& risk : risks_in(status.claims))
         add_risk(status, std::move(risk));

@@ -304,6 +304,10 @@ void add_backup(ClusterStatus& status, const Answers& answers) {
         status.backup = own;
         status.backup_replica = own.running ? std::optional(answer.self.ordinal) : std::nullopt;
     }
+    status.backup.local.clear();
+    for (const AgentStatus& answer : answers)
+        for (const LocalCopy& copy : answer.backup.local)
+            if (copy.replica == answer.self.ordinal) status.backup.local.push_back(copy);
     // It comes first, because the step to take first comes last, and etcd matters more.
     if (const auto problem = std::exchange(status.backup.problem, std::nullopt))
         status.problems.insert(status.problems.begin(), *problem);

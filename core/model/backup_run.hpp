@@ -108,6 +108,8 @@ struct BackupRunSettings {
     bool can_continue = true;  // a chain that is in the store; encrypted changes cannot be read
     bool drills = false;
     bool snapshots_only = false;  // no changes are read
+    // Before a chain that an earlier run wrote is read back. A new leader has other work at first.
+    Span read_back_delay{};
     // The store had all changes before this time, says the spool. None: it names no chain.
     std::optional<Instant> spool_stored_until{};
 };

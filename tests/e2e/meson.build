@@ -118,6 +118,18 @@ foreach name, cases : {'partial-restore': '-Long*', 'partial-restore-long': 'Lon
     timeout: 900)
 endforeach
 
+# The backup on the replicas' own disks. The case with a small disk mounts one, so it has a process of its own.
+local_backup_tests = executable('local_backup', 'local_backup_test.cpp',
+  include_directories: root, link_with: e2e_cluster, dependencies: [gtest_main_light, json, threads])
+foreach name, cases : {'local-backup': 'LocalBackup.*', 'local-backup-small-disk': 'SmallDisk.*', 'local-backup-long': 'Long*'}
+  test('e2e-' + name, local_backup_tests,
+    suite: cases == 'Long*' ? ['e2e', 'long'] : ['e2e'],
+    args: '--gtest_filter=' + cases,
+    env: {'QUORATE_E2E_ETCD': '3.6', 'QUORATE_BINARY': quorate.full_path()},
+    depends: quorate,
+    timeout: 900)
+endforeach
+
 # Several control planes in one cluster. It needs Kubernetes.
 test('e2e-tenants', executable('tenants', 'tenants_test.cpp',
     include_directories: root, link_with: e2e_support, dependencies: [gtest_main_light, json, threads]),

@@ -49,6 +49,9 @@ test('wire_messages', executable('wire_messages_test',
 test('salvage_ranking', executable('salvage_ranking_test', 'core/rules/salvage_ranking_test.cpp',
   include_directories: root, link_with: core_rules, dependencies: gtest_main), suite: ['unit', 'short'])
 
+test('local_backup', executable('local_backup_test', 'core/rules/local_backup_test.cpp',
+  include_directories: root, link_with: core_rules, dependencies: gtest_main), suite: ['unit', 'short'])
+
 test('former_store', executable('former_store_test', 'core/rules/former_store_test.cpp',
   include_directories: root, dependencies: gtest_main), suite: ['unit', 'short'])
 

@@ -137,6 +137,8 @@ std::string setup_text(const Setup& setup) {
         written.etcd_of.push_back({ordinal, etcd});
     for (const agent::KeyText& key : agent::keys_of(setup.choices))
         written.settings[key.key] = key.value;
+    // A server of 1df5d050 refuses a key that it does not know, and a missing key has its default.
+    if (setup.choices.local_backup) written.settings.erase("local_backup");
     return json_lines(encoded(written)) + "\n";
 }
 

@@ -26,4 +26,13 @@ inline bool was_cut_short(const ChangeRead& read) {
            (ended_on_time ? read.member_before : std::max(read.member_before, read.member_after));
 }
 
+// etcd sends a watch that keeps up one message for each revision, and a watch that lags up to 1,000
+// revisions in one, ten times a second [v3.6 mvcc/watchable_store.go syncWatchers]. So the backup
+// of a busy cluster lags on purpose, unless it could not catch up again. Zero: the watch keeps up.
+inline Span pause_between_batches(std::int64_t revisions, Span read_in) {
+    const std::int64_t per_second =
+        revisions * seconds(1).us / std::max<std::int64_t>(read_in.us, 1);
+    return per_second >= 100 && per_second <= 7'000 ? milliseconds(200) : Span{};
+}
+
 }  // namespace quorate

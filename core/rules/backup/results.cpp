@@ -125,7 +125,8 @@ void fold_chain_switch(BackupRun& run) {
     run.settings.spool_stored_until.reset();
     run.chain.needs_prune = is_new;
     run.chain.proof_step = is_new ? ProofStep::check_chain : ProofStep::read_back;
-    if (is_new) run.chain.proof_at = run.facts.now + run.settings.proof_period;
+    run.chain.proof_at =
+        run.facts.now + (is_new ? run.settings.proof_period : run.settings.read_back_delay);
     // Users may have changed after the snapshot of a chain that was found.
     if (is_new || run.settings.snapshots_only) run.stored_until = run.facts.written_until;
     run.retry.proof = {};

@@ -4,6 +4,7 @@
 #include <cerrno>
 #include <iostream>
 #include <utility>
+#include "adapters/backup/local_store.hpp"
 #include "adapters/base/base64.hpp"
 #include "adapters/base/file_writer.hpp"
 #include "adapters/base/files.hpp"
@@ -49,9 +50,24 @@ bool lacks_key_for(const std::string& place) {
     return place.starts_with("s3://") && !has_profile && !machine::has_own_store_identity();
 }
 
+// Without an agent that reports a copy, any pod that runs may still have one on its volume.
+Result<std::optional<Pod>> pod_with_local_backup(const Cluster& cluster) {
+    std::vector<agent::LocalCopy> copies;
+    for (const PodReply& reply : cluster.ask_agents())
+        if (reply.status && !reply.status->backup.local.empty()) {
+            copies.push_back(reply.status->backup.local.front());
+            copies.back().replica = reply.pod.ordinal;
+        }
+    if (const auto best = best_of(copies)) return std::optional(cluster.pod(best->replica));
+    for (const Pod& pod : cluster.pods())
+        if (trouble_of(pod.object).empty()) return std::optional(pod);
+    return unavailable("has no running pod that could read the local backup", cluster.name());
+}
+
 // nullopt: it is not such a store. Unavailable: the pod that has it does not exist.
 Result<std::optional<Pod>> pod_with_store(const Cluster& cluster, const std::string& place) {
     if (!may_be_in_a_pod(place)) return std::optional<Pod>();
+    if (place == backup::local_backup_in_pods) return pod_with_local_backup(cluster);
     const auto settings = backup_settings_of(cluster);
     const bool names_a_pod = place.starts_with(store::in_pod);
     if (!settings && !names_a_pod) return tl::unexpected(settings.error());

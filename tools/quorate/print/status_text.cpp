@@ -13,6 +13,7 @@
 #include "core/rules/slow_disks.hpp"
 #include "tools/cli/replica_names.hpp"
 #include "tools/quorate/print/kubectl_words.hpp"
+#include "tools/quorate/print/local_backup_text.hpp"
 #include "tools/quorate/print/render.hpp"
 
 namespace quorate::cli {
@@ -82,7 +83,9 @@ std::string cause_text(const CheckResult& cause, const agent::Prompt& prompt) {
 std::string backup_summary(const agent::ClusterStatus& status) {
     const agent::BackupReport& backup = status.backup;
     if (!backup.known) return "";
-    if (is_off(backup)) return "; no backup";
+    const auto works = [](const agent::LocalCopy& copy) { return copy.is_on && !copy.has_failed; };
+    if (is_off(backup))
+        return std::ranges::any_of(backup.local, works) ? "; no remote backup" : "; no backup";
     if (!backup.running) return "; the backup is not running";
     const bool is_failing = backup.health == BackupHealth::failing;
     const auto& age = status.restorable_age;
@@ -448,8 +451,8 @@ std::string render_backup(const agent::ClusterStatus& status) {
     if (!backup.known)
         return status.phase == Phase::paused ? "" : "backup: unknown; no agent reports it\n";
     if (is_off(backup))
-        return "backup: none" + (status.backup_step.empty() ? "" : "; " + status.backup_step) +
-               "\n";
+        return "remote backup: none" +
+               (status.backup_step.empty() ? "" : "; " + status.backup_step) + "\n";
     const auto is = [&](BackupHealth health) { return backup.running && backup.health == health; };
     std::string text = "backup to " + backup.store + ": " + backup_progress(status);
     text += backup.encrypted ? "; encrypted" : "; not encrypted";
@@ -506,7 +509,9 @@ std::string render_status(const agent::ClusterStatus& status, Colour colour,
     text += render_unresolved(status.members);
     text += render_troubles(status);
     text += detail == Detail::verbose ? render_claims(status) : render_unknown_claims(status);
-    if (detail != Detail::brief) text += render_set_aside(status.members) + render_backup(status);
+    if (detail != Detail::brief)
+        text +=
+            render_set_aside(status.members) + render_local_backup(status) + render_backup(status);
     if (const auto& last = status.last_decision; last && detail == Detail::verbose)
         text += "last decision: " + named({last->replica}) + " #" +
                 std::to_string(last->event.value) + "  " + or_dash(last->reason) + "\n";

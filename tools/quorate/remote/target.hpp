@@ -50,7 +50,6 @@ class Locator {
     // The settings of the cluster's backup, if `store` is its store or empty; otherwise only that
     // store. Fails if neither names a store.
     virtual Result<agent::BackupSettings> backup_in(const std::string& store) const = 0;
-    Result<std::string> own_store() const { return QUORATE_TRY(backup_in("")).store; }
     // The public key that signs the cluster's backups; empty: there is none, or it cannot be read.
     virtual std::string own_signer() const = 0;
     // Runs `quorate backup WORDS` where the store is. False: nothing was run, and this

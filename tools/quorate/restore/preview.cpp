@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "adapters/backup/local_store.hpp"
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/seed/staged_source.hpp"
@@ -31,6 +32,8 @@ std::int64_t first_revision(const RestorePreview& preview) {
 }
 
 std::string signature_in_words(const BackupOwner& owner, const Source& source) {
+    if (backup::is_local_backup(source.place))
+        return "It is the local backup on the replicas' disks";
     if (owner.signer.empty())
         return "It is NOT SIGNED, so any writer to the store may have made it";
     if (owner.signer == source.asker.signer) return "It is signed by this cluster's key";

@@ -72,6 +72,7 @@ struct BackupFollowArguments {
     std::string identity_file;
     bool snapshots_only = false;
     Consent accepted_losses;
+    std::shared_ptr<backup::LocalStore> local;  // the store, if this is the local backup
 };
 
 // Answers GET /metrics while the backup runs.
@@ -194,7 +195,9 @@ Result<void> follow(BackupFollowArguments arguments) {
         warn(text_of(lock.error()) + "; a restart loses changes not yet written to the store");
         place = own_spool.path();
     }
-    const backup::Spool spool(place);
+    // The local backup is on the same disk as a spool would be, so it is written directly.
+    const backup::Spool spool(place,
+                              arguments.local ? backup::SpoolLimits{0, 0} : backup::SpoolLimits());
     spool.tidy();
     for (const int number : {SIGTERM, SIGINT})
         std::signal(number, stop);
@@ -215,18 +218,43 @@ Result<void> follow(BackupFollowArguments arguments) {
     const BackupRunSettings rules{.proof_period = arguments.prove_every,
                                   .can_continue = !encrypts || arguments.snapshots_only,
                                   .drills = drills->has_value(),
-                                  .snapshots_only = arguments.snapshots_only};
+                                  .snapshots_only = arguments.snapshots_only,
+                                  .read_back_delay = arguments.local ? minutes(10) : Span{}};
     backup::Drill drill(*drills, arguments.store, arguments.etcd, warn);
     backup::ContinuousBackup({arguments.store, find_member, arguments.public_keys, *schedule, *keep,
-                              workplace, rules, *identity},
+                              workplace, rules, *identity, arguments.local},
                              spool, drill, report, stopping)
         .back_up();
     return {};
 }
 
+void add_local_backup(const Verb& backup) {
+    struct Arguments : BackupFollowArguments {
+        std::string volume;
+        std::uint64_t quota = 0;
+    };
+    auto arguments = std::make_shared<Arguments>();
+    const Verb verb = backup.add_verb("local", "writes the local backup; used by agents");
+    verb.add_option("volume", arguments->volume, "directory of the replica").required();
+    verb.add_option("--dir", arguments->dir, "directory of the cluster");
+    verb.add_option("--report", arguments->report, "file for the status, as JSON").required();
+    verb.add_option("--quota", arguments->quota, "etcd's quota, in bytes").required();
+    verb.runs([arguments] {
+        arguments->local =
+            std::make_shared<backup::LocalStore>(arguments->volume, Bytes{arguments->quota});
+        arguments->store = arguments->local->directory();
+        arguments->workplace = arguments->local->workplace();
+        // No person has asked for this backup, so it costs etcd as little as it can.
+        arguments->prove_every = "1h";
+        std::ignore = ::nice(10);
+        return follow(static_cast<const BackupFollowArguments&>(*arguments));
+    });
+}
+
 }  // namespace
 
 void add_backup_follow(const Verb& backup) {
+    add_local_backup(backup);
     auto arguments = std::make_shared<BackupFollowArguments>();
     const Verb verb = backup.add_verb(
         "follow", "runs a continuous backup in the foreground, also of an etcd without Quorate");

@@ -14,6 +14,7 @@
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/migration/report.hpp"
 #include "tools/quorate/remote/last_words.hpp"
+#include "tools/quorate/remote/local_backup.hpp"
 #include "tools/quorate/remote/target.hpp"
 #include "tools/quorate/restore/apply.hpp"
 #include "tools/quorate/restore/await_backup.hpp"
@@ -24,7 +25,7 @@ namespace quorate::cli {
 namespace {
 
 constexpr const char* source_help =
-    "snapshot store or snapshot file; default: the store of the cluster's backup";
+    "snapshot store or snapshot file; default: the cluster's remote backup, or else its local one";
 
 struct RestoreArguments : TargetArguments {
     using TargetArguments::TargetArguments;
@@ -82,7 +83,7 @@ class RestoreCommand {
 
     Result<void> plan() {
         Source named = arguments_.source;
-        if (named.place.empty()) named.place = QUORATE_TRY(arguments_.locator->own_store());
+        if (named.place.empty()) named.place = QUORATE_TRY(default_store(*arguments_.locator));
         const auto source = QUORATE_TRY(from_cluster(restores_.reach(named)));
         const auto member = target_.member(MemberChoice::any);
         if (!arguments_.partial.selection) return plan_whole(source, member);
@@ -232,7 +233,7 @@ class RestoreCommand {
             return true;
         };
         if (print_for(source.place)) return;
-        const auto own = arguments_.locator->own_store();
+        const auto own = default_store(*arguments_.locator);
         const auto reached = own ? restores_.reach({*own, {}}) : tl::unexpected(own.error());
         if (reached && reached->place != source.place && print_for(reached->place)) return;
         warn("the state before this restore is that of revision " + revision +

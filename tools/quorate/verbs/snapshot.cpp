@@ -30,6 +30,7 @@
 #include "tools/quorate/accept_loss.hpp"
 #include "tools/quorate/print/output.hpp"
 #include "tools/quorate/print/render.hpp"
+#include "tools/quorate/remote/local_backup.hpp"
 #include "tools/quorate/remote/target.hpp"
 #include "tools/quorate/restore/source.hpp"
 #include "tools/quorate/user/named_files.hpp"
@@ -308,7 +309,7 @@ void add_store_verbs(const Verb& verb, const std::shared_ptr<Locator>& locator) 
     const auto runs = [&](const Verb& one, Result<void> (*here)(const SnapshotArguments&),
                           const std::function<Words(const SnapshotArguments&)>& words) {
         one.runs([arguments, locator, here, words]() -> Result<void> {
-            if (arguments->store.empty()) arguments->store = QUORATE_TRY(locator->own_store());
+            if (arguments->store.empty()) arguments->store = QUORATE_TRY(default_store(*locator));
             if (QUORATE_TRY(locator->run_at_store(words(*arguments)))) return {};
             arguments->source.asker.signer = locator->own_signer();
             return here(*arguments);
