@@ -330,8 +330,17 @@ void name_failed_beginning(ClusterStatus& status) {
 // that differs needs a snapshot of a certain member instead.
 void name_backup(ClusterStatus& status) {
     const BackupReport& backup = status.backup;
-    if (backup.store.empty() || (status.parked && status.parked->cause == ParkedBy::content))
+    if (status.parked && status.parked->cause == ParkedBy::content) return;
+    if (backup.store.empty()) {
+        // Each server has the local backup in another directory, which the command finds by itself.
+        for (NextStep* step :
+             best_of(backup.local) ? next_steps_in(status) : std::vector<NextStep*>())
+            if (step->is(ActionKind::plan_restore) || step->is(ActionKind::begin_from_snapshot)) {
+                step->action->kind = ActionKind::plan_restore;
+                step->action->arguments = {""};
+            }
         return;
+    }
     ShellWords source{as_word(backup.store)};
     if (backup.encrypted) source.insert(source.end(), {"--identity", "PRIVATE-KEY-FILE"});
     for (NextStep* step : next_steps_in(status))

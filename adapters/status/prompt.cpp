@@ -55,7 +55,8 @@ ShellWords set_quota_at(const Prompt& prompt, Bytes quota) {
 
 // In Kubernetes the pods cannot be begun again by a command, so the plugin plans a restore.
 ShellWords restore_at(const Prompt& prompt, const StepAction& action) {
-    const ShellWords source = action.arguments.empty() ? ShellWords{"STORE"} : action.arguments;
+    ShellWords source = action.arguments.empty() ? ShellWords{"STORE"} : action.arguments;
+    std::erase(source, "");  // an empty store stands for the one that the command finds by itself
     if (action.kind == ActionKind::plan_restore || is_kubectl(prompt) || prompt.is_on_server)
         return verb_at(prompt, ShellWords{"restore", "plan"} + source);
     return verb_at(prompt, {"down"}) + ShellWords{"&&"} + verb_at(prompt, {"up", "--detach"}) +

@@ -18,6 +18,7 @@
 #include "tools/cli/replica_names.hpp"
 #include "tools/quorate/accept_loss.hpp"
 #include "tools/quorate/print/render.hpp"
+#include "tools/quorate/remote/local_backup.hpp"
 #include "tools/quorate/restore/apply.hpp"
 #include "tools/quorate/restore/restores.hpp"
 #include "tools/quorate/restore/source.hpp"
@@ -134,7 +135,7 @@ Result<void> with_plan(
                           "the cluster record: is missing; see " + target.command("status"));
     SalvageReader reader(target, *restores, *record);
     const auto plan = QUORATE_TRY(with_cause(
-        FailureCause::other, reader.plan(arguments.backup, status.backup.store, status)));
+        FailureCause::other, reader.plan(arguments.backup, store_in(target, status), status)));
     return act(plan, reader);
 }
 

@@ -242,8 +242,7 @@ class ByHand(Cluster):
 class Servers(Cluster):
     def __init__(self, options, *settings):
         super().__init__(options, 3)
-        self.pki, self.store = f"{self.dir}/m0/pki", f"{self.dir}/store"
-        os.mkdir(self.store)
+        self.pki = f"{self.dir}/m0/pki"
         self.settings = {"quota": f"{QUOTA_MIB}MiB"}
         self.settings.update(one.split("=") for one in settings)
 
@@ -265,7 +264,6 @@ class Servers(Cluster):
                            f"--etcd={self.options.etcd}", "--token=the-token-of-this-benchmark", *how])
             until("the first server", lambda: self.runs(0) and os.path.exists(f"{self.dir}/m0/client.env"))
             self.await_vote(k)
-        self.quorate(0, "backup", "enable", f"file://{self.store}")
         self.quorate(0, "wait")
 
     def settle(self):

@@ -1,6 +1,8 @@
 // A reader of changes gets past revisions that are slow to arrive, or learns that it cannot.
 #include <gtest/gtest.h>
 
+#include <thread>
+
 #include "tests/support/etcd.hpp"
 
 namespace quorate::etcd::test {
@@ -24,6 +26,18 @@ struct ChangesAfter : testing::Test {
     Cluster cluster{{}};
     Client& client = cluster.at(0).client();
 };
+
+TEST_F(ChangesAfter, InBatchesComeOnceAndInOrderWhileAClientWrites) {
+    const Revision known = must(client.put("key", "", patience));
+    std::jthread writing([&](const std::stop_token& stop) {
+        while (!stop.stop_requested())
+            must(client.put("key", "", patience));
+    });
+    const NextChanges next = must(client.changes_after(known, seconds(1), milliseconds(50)));
+    ASSERT_GT(next.changes.back().revision, next.newest);
+    for (std::size_t i = 0; i < next.changes.size(); ++i)
+        ASSERT_EQ(next.changes[i].revision.value, known.value + static_cast<std::int64_t>(i));
+}
 
 // etcd serves a watch of the past every 100 ms, so most of these reads are too short.
 TEST_F(ChangesAfter, AreNeverEmptyWhileTheMemberIsAhead) {

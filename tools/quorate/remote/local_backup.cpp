@@ -55,4 +55,9 @@ Result<std::string> default_store(const Locator& locator) {
     return QUORATE_TRY(remote).store;
 }
 
+std::string store_in(const Remote& target, const ClusterStatus& status) {
+    const auto local = best_of(readable_copies(target, status.backup.local));
+    return status.backup.store.empty() && local ? local->store : status.backup.store;
+}
+
 }  // namespace quorate::cli

@@ -11,4 +11,8 @@ namespace quorate::cli {
 // neither, that of a remote backup which was turned off.
 Result<std::string> default_store(const Locator& locator);
 
+// The remote backup's store, or else the best copy of the local backup that this command can read.
+// Empty: there is neither.
+std::string store_in(const Remote& target, const ClusterStatus& status);
+
 }  // namespace quorate::cli
