@@ -17,6 +17,7 @@ enum class Topic : std::uint8_t {
     work,      // long work that goes as it should
     backup,    // the backup fails or is behind
     risk,      // a claim fails (core/rules/claims.hpp), although the replica serves
+    loss,      // the cluster lacks acknowledged writes, and no person has accepted that
     member,    // a member does not serve, as other agents see it
     agent,     // an agent does not answer
     unusable,  // a volume is of no use until a quorum serves without it

@@ -7,6 +7,7 @@
 #include "adapters/config/quota.hpp"
 #include "adapters/status/claims.hpp"
 #include "adapters/status/conditions_of.hpp"
+#include "adapters/status/losses.hpp"
 #include "adapters/status/pages.hpp"
 #include "adapters/status/status_json.hpp"
 #include "core/explain.hpp"
@@ -26,6 +27,16 @@ bool has_desired_size(const Facts& facts) {
         if (entry.member_id != MemberId{}) ++recorded;
     const std::size_t voters = voters_of(*facts.own_list).size();
     return voters == facts.desired->size() && recorded >= voters;
+}
+
+std::vector<LostWrites> losses_known_to(Ordinal self, const StatusExtras& known,
+                                        const ReplicaEvidence& evidence) {
+    std::vector<KeptFolder> kept;
+    for (const Kept& one : known.former_data.kept)
+        kept.push_back({one.path, one.reason, one.at});
+    std::vector<LostWrites> all = lost_writes_on(self, kept);
+    if (const auto lost = lost_writes_in(known.backup, evidence)) all.push_back(*lost);
+    return all;
 }
 
 }  // namespace
@@ -146,9 +157,12 @@ void Reporter::tick(Instant now) {
     findings.insert(findings.end(), known.problems.begin(), known.problems.end());
     if (known.backup.problem) findings.emplace_back(*known.backup.problem).topic = Topic::backup;
     const auto fails = [](const CheckResult& one) { return one.truth == Truth::fails; };
-    if (std::ranges::any_of(hooks_.checks().evidence().results, fails))
+    const ReplicaEvidence evidence = hooks_.checks().evidence();
+    if (std::ranges::any_of(evidence.results, fails))
         std::ranges::move(risks_in(claims(known)), std::back_inserter(findings));
     const Prompt prompt = prompt_of(settings_.home, config_.paths.volume.parent_path());
+    for (const LostWrites& lost : losses_known_to(config_.self, known, evidence))
+        findings.push_back(finding_of(lost, prompt));
     for (Notice& notice : announcer_.news(findings, prompt, now)) {
         log_.line(log::Level::warning, notice.text);
         if (const auto notices = place_.notices()) notices->report(std::move(notice));
@@ -171,6 +185,7 @@ http::Page Reporter::page(std::string_view path) {
     if (path == "/metrics") {
         metrics_.ready_is(is_ready(state, own));
         metrics_.claims_are(claims(now));
+        metrics_.losses_are(losses_known_to(config_.self, now, hooks_.checks().evidence()).size());
         if (const std::string node = place_.node(); !node.empty()) metrics_.node_is(node);
         metrics_.peers_silent(clock::since_boot() - peer_reported_at_);
         metrics_.backup_is({.enabled = !now.backup.store.empty(),

@@ -34,6 +34,7 @@ constexpr std::string_view identity_suffix = ".identity.zst.age";
 constexpr std::string_view manifest_suffix = ".json";
 constexpr std::string_view drill_suffix = ".drill";
 constexpr std::string_view users_suffix = ".users";
+constexpr std::string_view accepted_loss_suffix = ".accepted-loss";
 constexpr std::string_view torn_suffix = ".part";
 constexpr std::size_t manifest_max = 64 << 10;
 
@@ -146,9 +147,9 @@ bool belongs_to(std::string_view object, const std::string& snapshot) {
     if (!object.starts_with(snapshot + ".")) return false;
     const std::string_view rest = object.substr(snapshot.size());
     return rest == data_suffix || rest == encrypted_suffix || rest == manifest_suffix ||
-           rest == identity_suffix || rest.ends_with(drill_suffix) ||
-           rest.ends_with(users_suffix) || rest.ends_with(endorsement_suffix) ||
-           piece_of(std::string(object), snapshot);
+           rest == identity_suffix || rest == accepted_loss_suffix ||
+           rest.ends_with(drill_suffix) || rest.ends_with(users_suffix) ||
+           rest.ends_with(endorsement_suffix) || piece_of(std::string(object), snapshot);
 }
 
 bool is_unfinished(const std::string& object, const std::vector<store::Object>& all) {
@@ -349,6 +350,8 @@ std::vector<StoredBackup> stored_backups(const Listed& listed) {
                        .proven = one.proof.has_value(),
                        .drilled = drilled_at(listed.objects, one.name) != Instant{},
                        .replaced_keys = one.replaced_keys});
+        all.back().loss_is_accepted =
+            find(listed.objects, one.name + std::string(accepted_loss_suffix)) != nullptr;
         for (Fork& fork : all.back().ancestry)
             if (std::ranges::count(one.replaced_keys, fork.parent.signer) > 0)
                 fork.parent.signer = one.signer;
@@ -451,6 +454,19 @@ Instant drilled_at(const std::vector<store::Object>& objects, const std::string&
         last = std::max(last, parse_utc(std::string(name)).value_or(Instant{}));
     }
     return last;
+}
+
+Result<void> accept_loss_in(store::ObjectStore& store, const std::string& snapshot) {
+    const std::vector<StoredBackup> all = stored_backups(QUORATE_TRY(list_snapshots(store)));
+    const auto named = std::ranges::find(all, snapshot, &StoredBackup::snapshot);
+    if (named != all.end() && named->loss_is_accepted) return {};
+    const std::vector<std::size_t> left = backups_to_accept(all, snapshot);
+    if (left.empty())
+        return refused("is no snapshot with writes that the cluster has lost", snapshot);
+    for (const std::size_t i : left)
+        QUORATE_TRY(put_small(store, all[i].snapshot + std::string(accepted_loss_suffix),
+                              "the cluster went back, and goes on without the last changes\n"));
+    return {};
 }
 
 Result<void> note_users_changed(store::ObjectStore& store, const std::string& snapshot,

@@ -165,6 +165,10 @@ Result<void> note_drill(store::ObjectStore& store, const std::string& snapshot, 
 // When a drill last restored it, since the Unix epoch; 0: never.
 Instant drilled_at(const std::vector<store::Object>& objects, const std::string& snapshot);
 
+// A person accepts the loss of the history that ends with this snapshot (left_history()). Small
+// objects say so, and nothing is deleted. May be repeated. Refused: there is no such loss.
+Result<void> accept_loss_in(store::ObjectStore& store, const std::string& snapshot);
+
 // Users, roles or the switch for authentication were found to have changed when the changes after
 // this snapshot had reached `at`. The changes do not carry them, so a restore must say so.
 Result<void> note_users_changed(store::ObjectStore& store, const std::string& snapshot,

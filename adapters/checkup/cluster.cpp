@@ -20,6 +20,7 @@ std::string command(const ClusterStatus& status, const char* verb) {
 
 const char* check_of(Topic topic) {
     if (topic == Topic::backup) return "backup";
+    if (topic == Topic::loss) return "loss";
     if (topic == Topic::outage || topic == Topic::quorum) return "no-quorum";
     return topic == Topic::parked ? "parked" : "replica";
 }

@@ -13,6 +13,7 @@
 #include "adapters/disk/file.hpp"
 #include "adapters/disk/identity.hpp"
 #include "adapters/disk/separate_wal.hpp"
+#include "core/model/lost_writes.hpp"
 
 namespace quorate::disk {
 namespace fs = std::filesystem;
@@ -195,8 +196,23 @@ Result<void> delete_all(const Volume& volume, const std::vector<fs::path>& folde
                            folder.string());
     }
     for (const fs::path& folder : doomed)
+        if (holds_lost_writes(folder.native()))
+            return refused("has acknowledged writes that the cluster lacks; see quorate status",
+                           folder.string());
+    for (const fs::path& folder : doomed)
         QUORATE_TRY(delete_kept(folder));
     return finish_deletions_at(all_places(volume));
+}
+
+Result<fs::path> rename_as_accepted(const Volume& volume, const fs::path& folder, Instant now) {
+    const auto all = QUORATE_TRY(kept_at(places_of_etcd(volume)));
+    if (!holds_lost_writes(folder.native()) || std::ranges::count(all, folder, &Kept::path) == 0)
+        return refused("is no folder with lost writes; see quorate set-aside list",
+                       folder.string());
+    const fs::path place = folder.parent_path();
+    const auto name = QUORATE_TRY(free_name(place, {}, std::string(accepted_loss_reason), now));
+    QUORATE_TRY(move_durably(folder, place / name));
+    return place / name;
 }
 
 bool rises(const Upgrade& upgrade) {
@@ -342,6 +358,10 @@ Result<std::vector<FormerFolder>> former_folders(const Volume& volume,
 
 Result<void> purge(const Volume& volume, const std::vector<fs::path>& folders) {
     return guarded(volume.root, [&] { return delete_all(volume, folders); });
+}
+
+Result<fs::path> accept_loss(const Volume& volume, const fs::path& folder, Instant now) {
+    return guarded(volume.root, [&] { return rename_as_accepted(volume, folder, now); });
 }
 
 Result<std::string> keep_before_upgrade(const Volume& volume, const Upgrade& upgrade) {

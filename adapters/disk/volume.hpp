@@ -71,8 +71,14 @@ Result<std::vector<FormerFolder>> former_folders(const Volume& volume,
                                                  const std::vector<Kept>& kept, Instant now);
 
 // Deletes these folders of kept_data(). One that is gone is skipped: the agent may have deleted it
-// since it was listed. Refused, before anything is deleted, if a path names anything else.
+// since it was listed. Refused, before anything is deleted, if a path names anything else, or a
+// folder with lost writes (core/model/lost_writes.hpp).
 Result<void> purge(const Volume& volume, const std::vector<std::filesystem::path>& folders);
+
+// Renames a folder with lost writes, and returns its new path. From then on it is kept as long as
+// other data that was set aside `now`. Refused: the path names anything else.
+Result<std::filesystem::path> accept_loss(const Volume& volume, const std::filesystem::path& folder,
+                                          Instant now);
 
 struct Upgrade {
     Version from;  // the release that served last; zero: none has

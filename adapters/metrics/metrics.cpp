@@ -133,6 +133,12 @@ void Metrics::claims_are(const std::vector<ClaimVerdict>& claims) {
     }
 }
 
+void Metrics::losses_are(std::size_t count) {
+    families_
+        ->gauge("quorate_losses", "losses of acknowledged writes that no person has accepted", {})
+        .Set(static_cast<double>(count));
+}
+
 void Metrics::node_is(const std::string& node) {
     families_
         ->gauge("quorate_node_info", "always 1; names the node that runs this replica",

@@ -30,6 +30,8 @@ class Metrics {
     void ready_is(bool ready);
     // As far as the evidence of this replica goes.
     void claims_are(const std::vector<ClaimVerdict>& claims);
+    // In data that this replica has set aside, or in the backup that it has read.
+    void losses_are(std::size_t count);
     void node_is(const std::string& node);  // called only in Kubernetes
     void backup_is(const BackupSummary& backup);
     // Called only if there is a control plane. Before the first call it has no metrics.

@@ -9,6 +9,7 @@
 
 #include "adapters/base/files.hpp"
 #include "adapters/base/utc_stamp.hpp"
+#include "adapters/clock/clock.hpp"
 #include "adapters/disk/examine.hpp"
 #include "adapters/disk/separate_wal.hpp"
 #include "adapters/pki/clients.hpp"
@@ -104,11 +105,16 @@ Result<PurgeSetAside::Answer> Answerer::answer(const PurgeSetAside& asked) const
     return left;
 }
 
+Result<AcceptLoss::Answer> Answerer::answer(const AcceptLoss& asked) const {
+    return QUORATE_TRY(disk::accept_loss(files_.volume, asked.folder, clock::wall())).string();
+}
+
 Result<agent::SurveyedVolume> Answerer::volume_for(const Survey& asked,
                                                    const Scratch& copies) const {
     const std::string program = QUORATE_TRY(files_.etcd());
     const process::EtcdBinary etcd = QUORATE_TRY(process::find_etcd(program));
-    return agent::SurveyedVolume{files_.volume, asked.lineage, asked.epoch, etcd, copies.path()};
+    return agent::SurveyedVolume{files_.volume, asked.lineage, asked.epoch,
+                                 etcd,          copies.path(), asked.only_folder};
 }
 
 Result<Survey::Answer> Answerer::answer(const Survey& asked) const {

@@ -46,6 +46,7 @@ class Answerer final : public Line {
     Result<JournalRecords::Answer> answer(const JournalRecords& asked) const;
     Result<SetAside::Answer> answer(const SetAside& asked) const;
     Result<PurgeSetAside::Answer> answer(const PurgeSetAside& asked) const;
+    Result<AcceptLoss::Answer> answer(const AcceptLoss& asked) const;
     Result<Survey::Answer> answer(const Survey& asked) const;
     Result<Salvaged::Answer> answer(const Salvaged& asked);
     Result<SalvagedBytes::Answer> answer(const SalvagedBytes& asked) const;

@@ -130,10 +130,16 @@ struct JsonFields<questions::SetAsideData> {
 };
 
 template <>
+struct JsonFields<questions::AcceptLoss> {
+    static void of(auto& field, auto& x) { field("folder", x.folder); }
+};
+
+template <>
 struct JsonFields<questions::Survey> {
     static void of(auto& field, auto& x) {
         field("lineage", x.lineage);
         field("epoch", x.epoch);
+        field("only_folder", x.only_folder);
     }
 };
 

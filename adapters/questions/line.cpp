@@ -51,6 +51,7 @@ template Result<Journal::Answer> ask(Line&, const Journal&);
 template Result<JournalRecords::Answer> ask(Line&, const JournalRecords&);
 template Result<SetAside::Answer> ask(Line&, const SetAside&);
 template Result<PurgeSetAside::Answer> ask(Line&, const PurgeSetAside&);
+template Result<AcceptLoss::Answer> ask(Line&, const AcceptLoss&);
 template Result<Survey::Answer> ask(Line&, const Survey&);
 template Result<Salvaged::Answer> ask(Line&, const Salvaged&);
 template Result<SalvagedBytes::Answer> ask(Line&, const SalvagedBytes&);

@@ -104,6 +104,16 @@ struct PurgeSetAside {
     std::vector<std::string> folders;
 };
 
+// Accepts the loss of the writes in a folder of SetAside (disk::accept_loss()). The answer is the
+// folder's new path.
+struct AcceptLoss {
+    static constexpr const char* name = "accept-loss";
+    static constexpr Span work{};
+    using Answer = std::string;
+
+    std::string folder;
+};
+
 // What can be salvaged of this cluster and epoch (adapters/seed/volume_survey.hpp).
 struct Survey {
     static constexpr const char* name = "survey";
@@ -112,6 +122,7 @@ struct Survey {
 
     Lineage lineage;
     Epoch epoch;
+    std::string only_folder = {};
 };
 
 // Makes a plain snapshot of one source of a Survey, for SalvagedBytes on the same line, and answers
@@ -172,8 +183,8 @@ struct Replay {
 };
 
 using VolumeQuestion =
-    std::variant<EtcdLog, Decisions, Journal, JournalRecords, SetAside, PurgeSetAside, Survey,
-                 Salvaged, SalvagedBytes, Certificates, RenewCertificates, Replay>;
+    std::variant<EtcdLog, Decisions, Journal, JournalRecords, SetAside, PurgeSetAside, AcceptLoss,
+                 Survey, Salvaged, SalvagedBytes, Certificates, RenewCertificates, Replay>;
 
 // For the questions below, `work` is all the time that the agent gets. A failure is `unavailable`
 // if the agent has not got the question, and `unknown` if it may have: then it may take effect.

@@ -196,8 +196,15 @@ struct KeyRestorer {
 
 Result<SavedKeys> read_saved_keys(const std::filesystem::path& db, const KeySelection& selection,
                                   KubeRoots roots) {
+    return read_saved_keys(
+        db, [&](std::string_view key) { return selects(selection, key); }, std::move(roots));
+}
+
+Result<SavedKeys> read_saved_keys(const std::filesystem::path& db,
+                                  const std::function<bool(std::string_view key)>& is_selected,
+                                  KubeRoots roots) {
     auto selected = QUORATE_TRY(read_live_keys(
-        db, [&](std::string_view key, std::string_view) { return selects(selection, key); }));
+        db, [&](std::string_view key, std::string_view) { return is_selected(key); }));
     std::set<std::string, std::less<>> namespaces;
     std::set<std::pair<std::string_view, std::string>> owners;  // root and UID
     for (const auto& [key, content] : selected) {

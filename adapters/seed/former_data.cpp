@@ -11,6 +11,8 @@ namespace quorate::agent {
 namespace {
 
 constexpr Span look_period = seconds(10);
+// A command accepts a loss without the agent, and then waits until the status shows that.
+constexpr Span look_period_with_loss = seconds(2);
 constexpr std::size_t deleted_max = 5;
 
 }  // namespace
@@ -36,7 +38,9 @@ void FormerDataKeeper::look() {
             FormerDataSeen seen{folders.value_or(std::vector<FormerFolder>())};
             const auto due = next_deletion(seen.folders);
             if (std::exchange(posted_, due) != due) post_(std::move(seen));
-            again_.set(look_period, [this] { look(); });
+            const bool has_loss = std::ranges::any_of(
+                found_.kept, [](const Kept& one) { return holds_lost_writes(one.reason); });
+            again_.set(has_loss ? look_period_with_loss : look_period, [this] { look(); });
         });
     });
 }

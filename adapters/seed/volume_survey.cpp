@@ -63,8 +63,9 @@ Result<std::vector<DataFolder>> data_folders(const SurveyedVolume& place) {
         if (*identity) origin = {(*identity)->lineage, (*identity)->epoch, {}, {}, {}};
         const bool is_former =
             *identity && (origin.lineage != place.lineage || origin.epoch != place.epoch);
-        if (present(member) && (prefix.empty() || !is_former))
-            folders.push_back({prefix, member, origin});
+        const bool is_wanted = place.only_folder.empty() ? prefix.empty() || !is_former
+                                                         : prefix == place.only_folder + "/";
+        if (present(member) && is_wanted) folders.push_back({prefix, member, origin});
         return Result<void>();
     };
     if (auto added = add(place.volume.root, data / "member", ""); !added)

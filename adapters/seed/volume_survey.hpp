@@ -22,6 +22,7 @@ struct SurveyedVolume {
     Epoch epoch;
     process::EtcdBinary etcd;
     std::filesystem::path scratch;  // a private folder for copies, which need not exist yet
+    std::string only_folder = {};   // not empty: reads only the set-aside data of this name
 };
 
 struct FoundSource {

@@ -275,16 +275,11 @@ CheckOutcome backup_is_not_shared(const std::string& store, const VerifiedBackup
          "objects, the backup begins with a new snapshot within five minutes"});
 }
 
+// The steps are those of the problem that losses.hpp makes of it.
 CheckOutcome backup_is_ahead(const std::string& store, const VerifiedBackup& seen) {
-    const std::string revision = std::to_string(seen.left_revision.value);
-    return check_fails(
-        "the cluster went back to an earlier state and has gone on from there; " + store +
-            " has acknowledged writes that it lacks, up to revision " + revision,
-        {"to go on without them, move the objects " + seen.left_snapshot +
-             ".* out of the store. To get them back, and give up the writes made since",
-         StepAction{.kind = ActionKind::plan_restore,
-                    .arguments = {as_word(store), "--snapshot", as_word(seen.left_snapshot),
-                                  "--revision", revision}}});
+    return check_fails(store + " has acknowledged writes that the cluster lacks, up to revision " +
+                           std::to_string(seen.left_revision.value),
+                       NextStep());
 }
 
 }  // namespace quorate::agent::causes

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "adapters/status/causes.hpp"
+#include "adapters/status/losses.hpp"
 #include "adapters/status/tolerance.hpp"
 #include "core/rules/etcd_versions.hpp"
 
@@ -206,12 +207,10 @@ void compare_with_writer(std::vector<CheckResult>& results, const ClusterStatus&
             result.what = outcome.what;
             result.next_step = outcome.next_step;
         }
-        if (result.next_step.is(ActionKind::plan_restore)) {
-            ShellWords& source = result.next_step.action->arguments;
-            if (backup.encrypted) source.insert(source.end(), {"--identity", "PRIVATE-KEY-FILE"});
-        }
-        // A store that the writer cannot use is a problem already.
-        if (backup.running && needs_attention(backup.health)) result.next_step = NextStep();
+        // A store that the writer cannot use is a problem already, and so are lost writes.
+        if ((backup.running && needs_attention(backup.health)) ||
+            (read && !read->state.left_snapshot.empty()))
+            result.next_step = NextStep();
     }
 }
 
@@ -245,14 +244,25 @@ void add_risk(ClusterStatus& status, Finding risk) {
             return one.next_step.action && one.next_step.action->member == action->member;
         });
     }
-    // Each reader finds the same two histories in the store.
-    if (risk.next_step.is(ActionKind::plan_restore)) {
-        risk.replica.reset();
-        std::erase_if(problems,
-                      [&](const Finding& one) { return one.next_step == risk.next_step; });
-    }
     const auto is_graver = [](const Finding& one) { return one.topic > Topic::risk; };
     problems.insert(std::ranges::find_if(problems, is_graver), std::move(risk));
+}
+
+void add_losses(ClusterStatus& status) {
+    std::vector<LostWrites> all;
+    // Each reader finds the same two histories in the store.
+    for (const auto& [replica, evidence] : status.evidence)
+        if (const auto lost = lost_writes_in(status.backup, evidence);
+            lost && std::ranges::count(all, lost->name, &LostWrites::name) == 0)
+            all.push_back(*lost);
+    for (const MemberReport& member : status.members)
+        if (member.agent)
+            std::ranges::move(lost_writes_on(member.ordinal, member.agent->set_aside.kept),
+                              std::back_inserter(all));
+    const auto is_graver = [](const Finding& one) { return one.topic > Topic::loss; };
+    for (const LostWrites& lost : all)
+        status.problems.insert(std::ranges::find_if(status.problems, is_graver),
+                               finding_of(lost, status.prompt));
 }
 
 // The core sees only that a member does not serve. These results say why: an etcd runs, and its
@@ -345,6 +355,7 @@ void add_claims(ClusterStatus& status, const std::vector<CheckResult>& outside) 
     status.restorable_age = restorable_age(status);
     for (Finding& risk : risks_in(status.claims))
         add_risk(status, std::move(risk));
+    add_losses(status);
     name_closed_ports(status, facts.results);
     name_dead_peer_connections(status, facts.results);
 }

@@ -8,8 +8,8 @@
 
 namespace quorate::agent {
 
-// Sets `status.claims` and `status.restorable_age`, and adds the causes of claims that fail to
-// `status.problems`. Call it once, when the status has its prompt and its nodes.
+// Sets `status.claims` and `status.restorable_age`, and adds lost writes and the causes of claims
+// that fail to `status.problems`. Call it once, when the status has its prompt and its nodes.
 // `outside`: the results of CheckScope::outside, if the caller can gather them. One that names a
 // replica takes the place of that agent's result.
 void add_claims(ClusterStatus& status, const std::vector<CheckResult>& outside = {});

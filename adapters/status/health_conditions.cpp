@@ -18,7 +18,7 @@ constexpr std::size_t problem_bytes_max = 2'048;
 constexpr std::size_t summary_word_bytes_max = 40;
 
 // In the order of Topic.
-constexpr std::array topic_reasons{"Work",     "Backup", "Risk",    "Member", "Agent",
+constexpr std::array topic_reasons{"Work",     "Backup", "Risk",    "Loss",   "Member", "Agent",
                                    "Unusable", "Outage", "Replica", "Quorum", "Parked"};
 static_assert(topic_reasons.size() == static_cast<std::size_t>(Topic::parked) + 1);
 

@@ -1,5 +1,7 @@
 #include "core/facts/history.hpp"
 
+#include <algorithm>
+
 #include "core/facts/evidence.hpp"
 
 namespace quorate {
@@ -27,6 +29,37 @@ bool majority_follows(const Facts& facts, MemberId leader) {
     return leader != MemberId{} && followers > members / 2;
 }
 
+bool serves_in_later_term(const OwnHistory& own, const MemberStatus& other) {
+    return own.member_id != MemberId{} && other.serves && other.cluster_id == own.cluster_id &&
+           other.member_id != own.member_id && other.term > own.committed.term;
+}
+
+std::optional<HistoryConflict> conflict_with(const Facts& facts, Ordinal replica,
+                                             const MemberStatus& other) {
+    const OwnHistory& own = facts.history;
+    if (!serves_in_later_term(own, other)) return std::nullopt;
+    // The other log may have grown past this one by now. No report stops a member that serves.
+    const PeerFact* peer = facts.peers.find(replica);
+    if (peer != nullptr && peer->report.self.member_id == other.member_id &&
+        peer->report.first_served <= position_of(other) &&
+        contradicts(own, peer->report.first_served) && !serves(facts, facts.settings.self))
+        return HistoryConflict{replica, peer->report.first_served};
+    if (other.leader == other.member_id && contradicts(own, position_of(other)))
+        return HistoryConflict{replica, position_of(other)};
+    return std::nullopt;
+}
+
+// A member has served on this volume after a restore or a rebuild that the record lacks. The copy
+// of the record shows that: a volume that was rebuilt in vain has none of its own epoch.
+bool ran_in_unrecorded_timeline(const DiskReport& disk, const ClusterRecord& record) {
+    if (disk.shape == DiskShape::empty || !disk.identity || !disk.identity->record) return false;
+    const ClusterRecord& copy = *disk.identity->record;
+    if (copy.lineage != record.lineage || copy.epoch != disk.identity->epoch) return false;
+    if (copy.epoch != record.epoch) return copy.epoch > record.epoch;
+    return copy.cluster_id != ClusterId{} && copy.cluster_id == disk.cluster_id &&
+           record.cluster_id != ClusterId{} && copy.cluster_id != record.cluster_id;
+}
+
 }  // namespace
 
 void note_own_history(OwnHistory& history, const DiskReport& disk) {
@@ -49,21 +82,33 @@ void note_own_history(OwnHistory& history, const MemberStatus& own) {
 void look_for_history_conflict(Facts& facts) {
     OwnHistory& own = facts.history;
     if (own.conflict || own.member_id == MemberId{} || !facts.record) return;
-    for (const auto& [replica, probe] : facts.probes) {
-        const MemberStatus& other = probe.status;
-        if (!other.serves || other.cluster_id != own.cluster_id ||
-            other.member_id == own.member_id || other.term <= own.committed.term ||
-            !majority_follows(facts, other.leader))
-            continue;
-        if (other.leader == other.member_id && contradicts(own, position_of(other)))
-            own.conflict = HistoryConflict{replica, position_of(other)};
-        // The other log may have grown past this one by now. No report stops a member that serves.
-        const PeerFact* peer = facts.peers.find(replica);
-        if (peer != nullptr && peer->report.self.member_id == other.member_id &&
-            peer->report.first_served <= position_of(other) &&
-            contradicts(own, peer->report.first_served) && !serves(facts, facts.settings.self))
-            own.conflict = HistoryConflict{replica, peer->report.first_served};
-    }
+    for (const auto& [replica, probe] : facts.probes)
+        if (const auto conflict = conflict_with(facts, replica, probe.status);
+            conflict && majority_follows(facts, probe.status.leader))
+            own.conflict = conflict;
+}
+
+bool has_lost_writes(const Facts& facts) {
+    if (!facts.record) return false;
+    const auto& disk = facts.disk;
+    // A person has approved the restore or the rebuild that has ended the volume's epoch.
+    if (disk && disk->identity && disk->identity->epoch < facts.record->epoch) return false;
+    if (facts.history.conflict || (disk && ran_in_unrecorded_timeline(*disk, *facts.record)))
+        return true;
+    // To keep data, one member is evidence enough: the probes of the others may be on their way.
+    return std::ranges::any_of(facts.probes, [&](const auto& probe) {
+        return conflict_with(facts, probe.first, probe.second.status).has_value();
+    });
+}
+
+bool report_on_history_is_awaited(const Facts& facts, const Now& now) {
+    const auto is_silent = [&](const auto& probe) {
+        const PeerFact* peer = facts.peers.find(probe.first);
+        return serves_in_later_term(facts.history, probe.second.status) &&
+               (peer == nullptr || peer->at < facts.started_at);
+    };
+    return std::ranges::any_of(facts.probes, is_silent) && !has_lost_writes(facts) &&
+           now < facts.started_at + facts.settings.policy.peers_wait;
 }
 
 LogPosition first_served_of(const Facts& facts, const Remembered& self) {

@@ -20,6 +20,14 @@ void note_own_history(OwnHistory& history, const MemberStatus& own);
 // data or the agent ends: the others may lose their quorum when this member stops.
 void look_for_history_conflict(Facts& facts);
 
+// The volume may hold acknowledged writes that the cluster lacks, and that no person has agreed to
+// lose (S28). Entries that were never committed do not count.
+bool has_lost_writes(const Facts& facts);
+
+// A member serves in a later term, and its agent has not reported yet where it began to serve. That
+// report may be the only evidence of lost writes. The wait ends after `peers_wait`.
+bool report_on_history_is_awaited(const Facts& facts, const Now& now);
+
 // What this agent reports beside `self`; zero: `self` is not the member that it was measured on.
 LogPosition first_served_of(const Facts& facts, const Remembered& self);
 

@@ -6,8 +6,10 @@
 
 #include "core/base/limits.hpp"
 #include "core/facts/evidence.hpp"
+#include "core/facts/history.hpp"
 #include "core/facts/memory.hpp"
 #include "core/lifecycles/table.hpp"
+#include "core/model/lost_writes.hpp"
 #include "core/rules/admission.hpp"
 #include "core/rules/found_etcd.hpp"
 #include "core/rules/intent.hpp"
@@ -320,11 +322,16 @@ void note_exit(const State& state, ReplicaTurn& turn) {
     const bool removed = etcd_was_removed(state.facts) && !is_sole_member(state.facts);
     if (is_news && removed && !state.facts.stop_requested) turn.next.condemned = true;
 }
+// Whatever rule sets the data aside, the name of its folder shows a loss (S28).
+void ask_to_set_aside(const State& state, ReplicaTurn& turn) {
+    const bool is_loss = has_lost_writes(state.facts);
+    ask(state, turn, SetAsideData{is_loss ? std::string(lost_writes_reason) : turn.next.reason});
+}
 void condemn_as(const State& state, ReplicaTurn& turn, std::string name) {
     turn.next.reason = turn.detail = std::move(name);
     turn.next.exits_seen = state.facts.exits;
     turn.next.condemned = true;
-    ask(state, turn, SetAsideData{turn.next.reason});
+    ask_to_set_aside(state, turn);
 }
 void condemn(const State& state, ReplicaTurn& turn) {
     condemn_as(state, turn, condemned_by(state.facts.last_exit->exit_class));
@@ -335,7 +342,7 @@ void condemn_by_exits(const State& state, ReplicaTurn& turn) {
 }
 void set_aside(const View& view, ReplicaTurn& turn) {
     turn.next.reason = view.volume.reason;
-    ask(view.state, turn, SetAsideData{turn.next.reason});
+    ask_to_set_aside(view.state, turn);
 }
 // Keeps the reason, because the replica asks for its admission with it.
 void look_again(const State&, ReplicaTurn&) {}

@@ -18,6 +18,7 @@ std::optional<DeleteFormerData> next_deletion(std::span<const FormerFolder> newe
     std::uint32_t folders = 0;
     Bytes size;
     for (const FormerFolder& folder : newest_first) {
+        if (holds_lost_writes(folder.path)) continue;
         if (folder.disk_free < volume_room_min) on_full_disk = &folder;
         if (folder.kind == FormerDataKind::upgrade_copy && ++copies > upgrade_copies_max)
             surplus_copy = &folder;

@@ -6,7 +6,9 @@
 
 #include "core/base/names.hpp"
 #include "core/facts/evidence.hpp"
+#include "core/facts/history.hpp"
 #include "core/facts/memory.hpp"
+#include "core/model/lost_writes.hpp"
 #include "core/rules/admission.hpp"
 #include "core/rules/identity.hpp"
 #include "core/rules/intent.hpp"
@@ -339,7 +341,7 @@ Words how_it_was_removed(const State& state) {
 }
 Words both_histories(const State& state) {
     const OwnHistory& own = state.facts.history;
-    return {.name = "other-history",
+    return {.name = std::string(lost_writes_reason),
             .detail = "other-history: replica " + std::to_string(own.conflict->by.value) +
                       " has committed " + text_of(own.conflict->entry) + ", but this volume " +
                       text_of(own.committed)};
@@ -664,6 +666,9 @@ bool quorum_may_return(const State& state) {
 bool setting_aside_keeps_failing(const State& state) {
     return others_serve(state) && state.now < may_set_aside_at(state);
 }
+bool history_is_uncompared(const State& state) {
+    return others_serve(state) && report_on_history_is_awaited(state.facts, state.now);
+}
 Words why_not_set_aside(const State& state) { return {.detail = state.facts.not_set_aside.why}; }
 // A member that its former manager has removed can only join again.
 bool adoption_is_unfinished(const State& state) {
@@ -684,6 +689,7 @@ constexpr std::array instead_of_setting_aside{
                                         {"to repair the member as before, undo its adoption", ActionKind::undo_adoption}, why_unusable),
     parks<setting_aside_keeps_failing> (X33, "this volume's data cannot be set aside",
                                              "fix the cause, or move the data away; the agent retries automatically", why_not_set_aside),
+    waits<history_is_uncompared> ("other agents may show that this volume holds writes that the cluster has lost"),
     waits<quorum_may_return> ("waits for other members to serve again before setting the data aside"),
     parks<nothing_else_fits> (X18, "this volume cannot be used, and no other member is serving; the data was left in place",
                                    quorum_is_needed_step, why_kept),
@@ -748,7 +754,8 @@ VolumeFinding judge_volume(const State& state) {
         return first_of(instead_of_setting_aside, volume);
     if (finding.verdict == set_aside && !others_serve(state))
         return first_of(instead_of_setting_aside, volume);
-    if (finding.verdict == set_aside && setting_aside_keeps_failing(state))
+    if (finding.verdict == set_aside &&
+        (setting_aside_keeps_failing(state) || history_is_uncompared(state)))
         return first_of(instead_of_setting_aside, volume);
     if (!leads_to_a_start(finding.verdict)) return finding;
     const auto gate = version_gate(version_case(state.facts));

@@ -97,6 +97,19 @@ tests:
           - {labels: '{alertname="QuorateClaimUnknown"}', value: 1}
           - {labels: '{alertname="QuorateNodeHoldsQuorum"}', value: 1}
 
+  - name: a replica has writes that the cluster has lost, until a person accepts that
+    interval: 1m
+    input_series:
+      - {series: 'quorate_ready{namespace="ns", job="q-headless", replica="0"}', values: 1x60}
+      - {series: 'quorate_losses{namespace="ns", job="q-headless", replica="0"}', values: 1x20 0x39}
+    promql_expr_test:
+      - eval_time: 5m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: [{labels: '{alertname="QuorateWritesLost"}', value: 1}]
+      - eval_time: 40m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: []
+
   - name: a replica waits for a person, and a change does not end
     interval: 1m
     input_series:

@@ -31,8 +31,8 @@ Guide guide_to_quorate() {
             {"Back up and get back",     {"backup", "restore", "recover", "set-aside"}},
             {"Study an incident",        {"journal", "replay"}},
             {"This program",             {"help", "completion", "version"}}},
-        .internal_paths = {"adopt run", "backup reach", "backup read", "backup run", "backup serve",
-                           "migrate run", "restore prepare", "restore receive"},
+        .internal_paths = {"adopt run", "backup accept-loss", "backup reach", "backup read", "backup run",
+                           "backup serve", "migrate run", "restore prepare", "restore receive"},
         .examples = {
             {"", "up --detach"},
             {"", "backup enable file:///var/backups/etcd"},

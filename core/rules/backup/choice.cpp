@@ -16,6 +16,18 @@ constexpr std::size_t ancestry_max = 32;
 constexpr std::size_t lineage_prefix_min = 8;
 constexpr Revision never_written{1};  // where every etcd begins
 
+// A member that serves is behind its cluster for seconds, and clocks may differ by minutes.
+constexpr Span member_lag_max = minutes(10);
+// Changes may be dated at the begin of the read that returned them, a few seconds early. The rest
+// is for the difference between the clocks of two writers.
+constexpr Span dating_error_max = seconds(10);
+
+// `one` is of the same cluster, and was not written after the rollback that `present` shows.
+bool is_of_other_history(const StoredBackup& one, const StoredBackup& present) {
+    return one.owner.lineage == present.owner.lineage && one.owner.signer == present.owner.signer &&
+           one.behind != present.behind;
+}
+
 // The backups that one writer made of one timeline. A copy of a cluster's directory shares the
 // timeline and has another name; a forger has another key.
 struct Branch {
@@ -398,24 +410,62 @@ std::vector<Fork> fork_from(Store store, const Stretch& state) {
     return with_parent({parent.owner, state.until, end}, parent.ancestry);
 }
 
+std::optional<std::size_t> history_left_by(Store store, const StoredBackup& present) {
+    if (present.behind == HistoryPosition{}) return std::nullopt;
+    std::optional<std::size_t> left;
+    for (std::size_t i = 0; i < store.size(); ++i) {
+        if (!is_of_other_history(store[i], present) || store[i].position() != present.behind)
+            continue;
+        if (store[i].loss_is_accepted) return std::nullopt;
+        if (!left) left = i;
+    }
+    if (!left) return std::nullopt;
+    // A single snapshot that has been overtaken may be one of a member that lagged.
+    const bool may_have_lagged =
+        present.changes.empty() && present.position() < present.behind &&
+        present.taken_at < store[*left].last_change() + member_lag_max &&
+        later_state_of(store, present.owner, present.first) > present.behind;
+    return may_have_lagged ? std::nullopt : left;
+}
+
 std::optional<std::size_t> left_history(Store store, const BackupOwner& cluster) {
     for (const StoredBackup& present : store) {
         const BackupOwner& owner = present.owner;
-        if (present.behind == HistoryPosition{} || owner.lineage != cluster.lineage ||
-            owner.epoch != cluster.epoch ||
+        if (owner.lineage != cluster.lineage || owner.epoch != cluster.epoch ||
             (!cluster.signer.empty() && owner.signer != cluster.signer))
             continue;
-        // A single snapshot that has been overtaken may be one of a member that lagged.
-        if (present.changes.empty() && later_state_of(store, owner, present.first) > present.behind)
-            continue;
-        for (std::size_t i = 0; i < store.size(); ++i) {
-            const StoredBackup& one = store[i];
-            if (one.owner.lineage == owner.lineage && one.owner.signer == owner.signer &&
-                one.position() == present.behind && one.behind != present.behind)
-                return i;
-        }
+        if (const auto left = history_left_by(store, present)) return left;
     }
     return std::nullopt;
+}
+
+std::vector<std::size_t> backups_left_by(Store store, const StoredBackup& present) {
+    const auto left = history_left_by(store, present);
+    if (!left) return {};
+    // The clock may have gone back with the machine.
+    const Instant end = std::max(present.taken_at, store[*left].taken_at);
+    std::vector<std::size_t> all;
+    for (std::size_t i = 0; i < store.size(); ++i)
+        if (i != *left && is_of_other_history(store[i], present) &&
+            store[i].position() <= present.behind && store[i].taken_at <= end)
+            all.push_back(i);
+    all.push_back(*left);
+    return all;
+}
+
+std::vector<std::size_t> backups_to_accept(Store store, const std::string& snapshot) {
+    for (const StoredBackup& present : store) {
+        std::vector<std::size_t> left = backups_left_by(store, present);
+        if (left.empty() || store[left.back()].snapshot != snapshot) continue;
+        // The next snapshot is behind none of those that the cluster has passed.
+        const HistoryPosition passed{present.owner.epoch, present.first};
+        std::erase_if(left, [&](std::size_t i) {
+            return store[i].snapshot != snapshot &&
+                   (store[i].loss_is_accepted || store[i].position() <= passed);
+        });
+        return left;
+    }
+    return {};
 }
 
 HistoryPosition later_state_of(Store store, const BackupOwner& owner, Revision snapshot,
@@ -425,7 +475,7 @@ HistoryPosition later_state_of(Store store, const BackupOwner& owner, Revision s
     HistoryPosition latest;
     for (const StoredBackup& one : store)
         if (one.owner.lineage == owner.lineage && one.owner.signer == owner.signer &&
-            (one.owner.name == owner.name || owner.epoch == Epoch{}))
+            (one.owner.name == owner.name || owner.epoch == Epoch{}) && !one.loss_is_accepted)
             latest = std::max(latest, one.position());
     return latest > HistoryPosition{owner.epoch, snapshot} ? latest : HistoryPosition{};
 }
@@ -458,6 +508,16 @@ Revision witnessed_revision(Store store, const BackupOwner& cluster) {
             newest = std::max(newest, one.reach());
     }
     return newest;
+}
+
+bool was_behind_backup(Store store, const BackupOwner& cluster, CommittedRevision seen) {
+    const Instant until = seen.at - dating_error_max;
+    std::vector<StoredBackup> earlier(store.begin(), store.end());
+    for (StoredBackup& one : earlier) {
+        std::erase_if(one.changes, [&](const SavedChanges& saved) { return saved.at > until; });
+        if (one.taken_at > until) one.first = {};
+    }
+    return witnessed_revision(earlier, cluster) > seen.revision;
 }
 
 std::vector<std::size_t> clusters_with_data(Store store) {

@@ -85,9 +85,20 @@ std::vector<Fork> fork_from(std::span<const StoredBackup> store, const Stretch& 
 std::vector<Fork> with_parent(const Fork& parent, std::vector<Fork> its_ancestry);
 
 // The index of a backup with writes that `cluster` has lost by going back in its present epoch. A
-// restore or a rebuild begins another epoch, and was a person's choice.
+// restore or a rebuild begins another epoch, and was a person's choice. Nor does a loss count that
+// a person has accepted.
 std::optional<std::size_t> left_history(std::span<const StoredBackup> store,
                                         const BackupOwner& cluster);
+// The same for the loss that one backup shows by StoredBackup::behind.
+std::optional<std::size_t> history_left_by(std::span<const StoredBackup> store,
+                                           const StoredBackup& present);
+// The backups that may have writes of that loss: the one that it ends with, and all earlier ones.
+std::vector<std::size_t> backups_left_by(std::span<const StoredBackup> store,
+                                         const StoredBackup& present);
+// Those whose `loss_is_accepted` is set when a person accepts the loss that ends with this
+// snapshot. That snapshot is the last of them. None: no such loss is open.
+std::vector<std::size_t> backups_to_accept(std::span<const StoredBackup> store,
+                                           const std::string& snapshot);
 
 // StoredBackup::behind for a new snapshot. `store`: as it was before the snapshot was begun.
 // `differs_at`: where the member was found to have other changes than the store; zero: nowhere.
@@ -99,6 +110,17 @@ HistoryPosition later_state_of(std::span<const StoredBackup> store, const Backup
 // have gone back too. A state does not count if the cluster is known to have gone on without it.
 // Nor do backups of another signer, if `cluster` has one.
 Revision witnessed_revision(std::span<const StoredBackup> store, const BackupOwner& cluster);
+
+// The revision that a cluster had committed at some time, by the clock of the reader.
+struct CommittedRevision {
+    Revision revision;
+    Instant at;  // since the Unix epoch
+};
+// Whether the store had a later revision of `cluster` well before that time. Then the cluster went
+// back, also if it has passed the backup since. This needs only the names of the objects, so it
+// works for an encrypted backup, whose changes cannot be compared with the member's.
+bool was_behind_backup(std::span<const StoredBackup> store, const BackupOwner& cluster,
+                       CommittedRevision seen);
 
 // The newest backup of each cluster that has ever held a key. A new, empty cluster must not begin
 // to use the store unless a person says so: it may stand where one of these was to be restored.

@@ -1,6 +1,7 @@
 #include "core/rules/backup/retention.hpp"
 
 #include <algorithm>
+#include <set>
 #include <tuple>
 
 #include "core/rules/backup/choice.hpp"
@@ -124,6 +125,21 @@ void keep_recent_states(Backups store, Indexes dated, Instant now, Verdicts& ver
     }
 }
 
+// Without the backup that shows a loss, the loss would be forgotten. A later restore or rebuild was
+// a person's choice of the state to go on from.
+void keep_lost_writes(Backups store, const Indexes& own, Verdicts& verdicts) {
+    const Epoch newest = store[own.front()].owner.epoch;
+    std::set<std::size_t> left;
+    for (const std::size_t i : own) {
+        if (std::max(store[i].owner.epoch, store[i].behind.epoch) < newest) continue;
+        const Indexes some = backups_left_by(store, store[i]);
+        if (!some.empty()) keep_for(verdicts[i], "shows a loss that is not accepted");
+        left.insert(some.begin(), some.end());
+    }
+    for (const std::size_t i : own)
+        if (left.contains(i)) keep_for(verdicts[i], "may have writes that the cluster has lost");
+}
+
 void judge_cluster(Backups store, const Indexes& own, const PruneRequest& request,
                    Verdicts& verdicts) {
     using enum RetentionVerdict::Oddity;
@@ -164,6 +180,7 @@ void judge_cluster(Backups store, const Indexes& own, const PruneRequest& reques
         else if (!store[i].changes.empty() && store[i].last_change() > request.now - history_min)
             keep_for(verdicts[i], "has changes from the last 24 hours");
     }
+    keep_lost_writes(store, own, verdicts);
     keep_recent_states(store, dated, request.now, verdicts);
 }
 

@@ -77,6 +77,7 @@ struct StoredBackup {
     std::vector<SavedChanges> changes = {};
     // The public keys that its signer says to have replaced in a lock-out (signers.hpp).
     std::vector<std::string> replaced_keys = {};
+    bool loss_is_accepted = false;  // a person has agreed that the cluster goes on without it
 
     Revision reach() const { return changes.empty() ? first : changes.back().until; }
     Instant last_change() const { return changes.empty() ? taken_at : changes.back().at; }

@@ -93,6 +93,16 @@ spec:
             description: |-
               Quorate: keeps the data and waits for you
               next step: find the cause and the fix: kubectl quorate status {{ $labels.job | reReplaceAll `-headless$` `` }} --namespace {{ $labels.namespace }}
+        - alert: QuorateWritesLost
+          expr: max by (namespace, job, replica) (quorate_losses{namespace!="", job=~".+-headless"}) > 0
+          for: 1m
+          labels:
+            severity: critical
+          annotations:
+            summary: "replica {{ $labels.replica }} of cluster {{ $labels.namespace }}/{{ $labels.job | reReplaceAll `-headless$` `` }}, for at least 1m: it has found acknowledged writes that the cluster lacks"
+            description: |-
+              Quorate: keeps those writes until you accept the loss
+              next step: see the missing keys, and how to take them back: kubectl quorate status {{ $labels.job | reReplaceAll `-headless$` `` }} --namespace {{ $labels.namespace }}
         - alert: QuorateMemberNotReady
           expr: min by (namespace, job, replica) (quorate_ready{namespace!="", job=~".+-headless"}) == 0
           for: 10m

@@ -172,6 +172,16 @@ spec:
             description: |-
               Quorate: keeps the data and waits for you
               next step: find the cause and the fix: kubectl quorate status q --namespace ns
+        - alert: QuorateWritesLost
+          expr: max by (replica) (quorate_losses{namespace="ns", job="q-headless"}) > 0
+          for: 1m
+          labels:
+            severity: critical
+          annotations:
+            summary: "replica {{ $labels.replica }} of cluster ns/q, for at least 1m: it has found acknowledged writes that the cluster lacks"
+            description: |-
+              Quorate: keeps those writes until you accept the loss
+              next step: see the missing keys, and how to take them back: kubectl quorate status q --namespace ns
         - alert: QuorateMemberNotReady
           expr: min by (replica) (quorate_ready{namespace="ns", job="q-headless"}) == 0
           for: 10m

@@ -48,15 +48,6 @@ std::string selection_text(const PartialRestoreArguments& arguments) {
            (arguments.kube_prefix ? " --kube-prefix " + as_word(*arguments.kube_prefix) : "");
 }
 
-// A key is any bytes. Those that are not printable ASCII, and the backslash, become \xNN.
-std::string escaped_key(std::string_view key) {
-    std::string text;
-    for (const char byte : key)
-        text += byte >= ' ' && byte <= '~' && byte != '\\' ? std::string(1, byte)
-                                                           : "\\x" + hex_of({&byte, 1});
-    return text;
-}
-
 struct KeyStepWords {
     const char* action;
     std::string reason = {};
@@ -108,19 +99,6 @@ std::string render_totals(const PartialRestorePlan& keys, const std::string& res
         count_of(keys, KeyAction::erase) + count_of(keys, KeyAction::erase_lease_ended);
     return (deletions == 0 ? "" : erase + " " + render_keys(deletions) + " and ") + restore + " " +
            render_keys(writes);
-}
-
-std::string render_key_steps(const PartialRestorePlan& keys) {
-    std::string text;
-    for (const auto& [key, step] : keys.steps) {
-        if (step.action == KeyAction::same) continue;
-        const auto [action, reason] = words_of_step(step);
-        std::string line = action;
-        line.resize(std::string_view("overwrite  ").size(), ' ');
-        text += line + escaped_key(key) + (reason.empty() ? "" : "  (" + reason + ")") + "\n";
-    }
-    const std::size_t same = count_of(keys, KeyAction::same);
-    return same == 0 ? text : text + "already as in the backup: " + render_keys(same) + "\n";
 }
 
 // HASH-REVISION. It carries the revision of the plan because `kubectl quorate` keeps no plan.
@@ -274,6 +252,27 @@ fs::path selection_file(const machine::Layout& layout) {
 }
 
 }  // namespace
+
+std::string escaped_key(std::string_view key) {
+    std::string text;
+    for (const char byte : key)
+        text += byte >= ' ' && byte <= '~' && byte != '\\' ? std::string(1, byte)
+                                                           : "\\x" + hex_of({&byte, 1});
+    return text;
+}
+
+std::string render_key_steps(const PartialRestorePlan& keys) {
+    std::string text;
+    for (const auto& [key, step] : keys.steps) {
+        if (step.action == KeyAction::same) continue;
+        const auto [action, reason] = words_of_step(step);
+        std::string line = action;
+        line.resize(std::string_view("overwrite  ").size(), ' ');
+        text += line + escaped_key(key) + (reason.empty() ? "" : "  (" + reason + ")") + "\n";
+    }
+    const std::size_t same = count_of(keys, KeyAction::same);
+    return same == 0 ? text : text + "already as in the backup: " + render_keys(same) + "\n";
+}
 
 void add_partial_restore_options(const Verb& verb, PartialRestoreArguments& arguments) {
     const auto add = [&](KeySelection::Kind kind, const std::string& what) {

@@ -22,6 +22,11 @@ struct PartialRestoreArguments {
     bool exact = false;  // the prefix becomes as it was, so later keys are deleted
 };
 
+// A key is any bytes. Those that are not printable ASCII, and the backslash, become \xNN.
+std::string escaped_key(std::string_view key);
+// A line for each key that differs from its saved value, and the number of the others.
+std::string render_key_steps(const PartialRestorePlan& keys);
+
 // --key, --prefix, --kube-namespace, and the options that go with them.
 void add_partial_restore_options(const Verb& verb, PartialRestoreArguments& arguments);
 // Refused: the selection is empty or no valid name, or an option does not go with it.

@@ -1,5 +1,6 @@
 // The verbs below `backup` that only Quorate itself runs: `run` and `serve` in the pod that holds a
-// backup on a claim of its own, and `read` beside each agent.
+// backup on a claim of its own, `read` beside each agent, and `accept-loss` in a pod that reaches
+// the store.
 #include <unistd.h>
 #include <csignal>
 #include <iostream>
@@ -17,6 +18,7 @@
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/places/pod.hpp"
+#include "tools/quorate/restore/lost_writes.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {
@@ -101,6 +103,7 @@ void add_internal_backup_verbs(const Verb& backup) {
         std::string config;
         std::string store;
         std::string request;
+        std::string snapshot;
     };
     auto arguments = std::make_shared<Arguments>();
     const Verb run =
@@ -114,6 +117,13 @@ void add_internal_backup_verbs(const Verb& backup) {
         "serve", "lets another process read a store on stdin and stdout; used by kubectl quorate");
     serve.add_option("store", arguments->store, "a store that this process can reach").required();
     serve.runs([arguments] { return serve_backup_store(arguments->store); });
+    const Verb accept = backup.add_verb(
+        "accept-loss", "notes in a store that a loss is accepted; used by kubectl quorate");
+    accept.add_option("store", arguments->store, "a store that this process can reach").required();
+    accept.add_option("snapshot", arguments->snapshot, "that the lost history ends with")
+        .required();
+    accept.runs(
+        [arguments] { return accept_loss_of_snapshot(arguments->store, arguments->snapshot); });
     const Verb read =
         backup.add_verb("read", "reads and verifies the newest state in a store; used by agents");
     read.add_option("store", arguments->store, "a store that this process can reach").required();

@@ -9,12 +9,14 @@
 #include "adapters/clock/clock.hpp"
 #include "adapters/places/server/directory.hpp"
 #include "adapters/questions/questions.hpp"
+#include "adapters/status/losses.hpp"
 #include "adapters/status/status_json.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/print/status_text.hpp"
 #include "tools/quorate/remote/target.hpp"
+#include "tools/quorate/restore/lost_writes.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {
@@ -159,7 +161,7 @@ bool has_name(const KeptOnReplica& one, const std::string& name) {
     return folder == name || folder.filename() == name;
 }
 
-// An unknown name is an error before anything is deleted.
+// An unknown name is an error before anything is deleted, and so is that of a loss.
 Result<AllKept> to_be_purged(const SetAsideArguments& arguments, const Remote& target,
                              const KeptInCluster& kept) {
     Instant before = Instant{INT64_MAX};
@@ -175,7 +177,18 @@ Result<AllKept> to_be_purged(const SetAsideArguments& arguments, const Remote& t
     for (const KeptOnReplica& one : kept.all) {
         const bool named = std::ranges::any_of(
             arguments.names, [&](const std::string& name) { return has_name(one, name); });
-        if ((arguments.names.empty() || named) && one.kept.at < before) all.push_back(one);
+        if ((!arguments.names.empty() && !named) || one.kept.at >= before) continue;
+        const auto lost = agent::lost_writes_on(one.replica.ordinal, {one.kept});
+        if (lost.empty()) {
+            all.push_back(one);
+            continue;
+        }
+        const std::string why = lost.front().name +
+                                ": stays, because it has acknowledged writes that the cluster " +
+                                "lacks; see them, and how to accept the loss: " +
+                                command_line(target.prompt(), loss_action(lost.front()));
+        if (named) return failure_of(FailureCause::refusal, why);
+        warn(why);
     }
     return all;
 }
@@ -220,7 +233,8 @@ Result<void> purge_kept(const SetAsideArguments& arguments) {
 
 void add_set_aside(const Verb& program, NewLocator new_locator) {
     auto arguments = std::make_shared<SetAsideArguments>(new_locator);
-    const Verb verb = program.add_verb("set-aside", "lists or deletes data that was set aside");
+    const Verb verb = program.add_verb(
+        "set-aside", "lists or deletes data that was set aside, and shows lost writes");
     const Verb listed = verb.add_verb("list", "lists the copies: replica, time, reason and size");
     const Verb purged = verb.add_verb("purge", "deletes set-aside data; needs a serving quorum");
     arguments->locator->add_options(listed);
@@ -233,6 +247,7 @@ void add_set_aside(const Verb& program, NewLocator new_locator) {
     purged.add_option("names", arguments->names, "folder names from set-aside list");
     purged.add_flag("--force", arguments->force, "delete the named folders even without a quorum");
     purged.runs([arguments] { return purge_kept(*arguments); });
+    add_loss_verb(verb, new_locator);
 }
 
 }  // namespace quorate::cli

@@ -83,6 +83,16 @@ spec:
             description: |-
               Quorate: keeps the data and waits for you
               next step: find the cause and the fix: kubectl quorate status {{ $target }}
+        - alert: QuorateWritesLost
+          expr: max by ({{ $and }}replica) (quorate_losses{ {{- $of -}} }) > 0
+          for: 1m
+          labels:
+            severity: critical
+          annotations:
+            summary: "{{ $replica }}, for at least 1m: it has found acknowledged writes that the cluster lacks"
+            description: |-
+              Quorate: keeps those writes until you accept the loss
+              next step: see the missing keys, and how to take them back: kubectl quorate status {{ $target }}
         - alert: QuorateMemberNotReady
           expr: min by ({{ $and }}replica) (quorate_ready{ {{- $of -}} }) == 0
           for: 10m
