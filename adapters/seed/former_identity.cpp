@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "adapters/base/wording.hpp"
+#include "adapters/seed/consent.hpp"
 #include "core/rules/backup/identity_choice.hpp"
 
 namespace quorate::agent {
@@ -22,6 +23,9 @@ Result<std::optional<FormerIdentity>> fetch_identity(const RestoreSource& source
                                         backup::owner_of(restored.origin, restored.signer));
     if (!newest) return std::nullopt;
     const backup::Manifest& snapshot = holding.snapshots[*newest];
+    // In pods the CA is in place before the data is fetched and its losses are known.
+    QUORATE_TRY(check_consent(loss_of_signature(snapshot.name, snapshot.signer),
+                              source.accepted_losses, source.place));
     auto text = backup::fetch_identity_text(*store, snapshot, source.private_key);
     if (!text && text.error().kind == FailureKind::refused &&
         text.error().cause != FailureCause::needs_key)

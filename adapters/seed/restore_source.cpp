@@ -140,7 +140,7 @@ std::vector<Loss> losses_in_store(const FetchedPoint& fetched, const backup::Lis
     Revision wanted = fetched.wanted;
     if (source.name.empty() && source.moment == backup::Moment{})
         wanted = std::max(wanted, newest_written(listed, point.snapshot));
-    std::vector<Loss> losses;
+    std::vector<Loss> losses = loss_of_signature(point.snapshot.name, point.snapshot.signer);
     if (wanted > point.revision)
         losses.push_back({LossKind::later_changes,
                           "the backup went on to revision " + std::to_string(wanted.value) +
@@ -348,7 +348,8 @@ Result<void> check_new_cluster_beside(const std::string& place, const std::strin
             (is_encrypted ? ". The backup is encrypted, so a restore also needs the file "
                             "of its private key: --identity, or in the chart "
                             "quorate.beginFrom.identity. To keep the key out of Kubernetes, first "
-                            "set only the store, then use kubectl quorate restore plan --identity"
+                            "set only the store and quorate.backup.withoutIdentity=true, then use "
+                            "kubectl quorate restore plan --identity; the CA is then new"
                           : ""),
         place);
 }

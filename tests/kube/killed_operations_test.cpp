@@ -50,9 +50,10 @@ TEST_F(LongKilledOperations, ARestoreEndsByItself) {
     for (RandomKills kills(cluster()); kills.needs_round();) {
         put("now");
         const Epoch epoch = cluster().record().epoch;
-        const Json plan =
-            Json::parse(must_plugin({"restore", "plan", store.path(), "--output", "json"}));
-        kills.disturb_command({"restore", "apply", store.path(), "--approve", plan.at("plan_id")});
+        const Json plan = Json::parse(must_plugin(
+            {"restore", "plan", store.path(), "--accept-loss", "signature", "--output", "json"}));
+        kills.disturb_command({"restore", "apply", store.path(), "--accept-loss", "signature",
+                               "--approve", plan.at("plan_id")});
         EXPECT_EQ(cluster().record().epoch.value, epoch.value + 1);
         for (const int i : {0, 1, 2}) {
             EXPECT_EQ(get(i), "then") << i;

@@ -27,6 +27,8 @@ std::string_view word_of(LossKind kind) {
             return "later-changes";
         case LossKind::all_keys:
             return "all-keys";
+        case LossKind::signature:
+            return "signature";
     }
     return {};
 }
@@ -63,6 +65,13 @@ std::vector<Loss> loss_of_v2_keys(std::optional<std::uint64_t> keys) {
                             : *keys == 1 ? "has 1 key"
                                          : "has " + std::to_string(*keys) + " keys";
     return {{LossKind::v2_keys, has + " of etcd's v2 API, which cannot be carried over"}};
+}
+
+std::vector<Loss> loss_of_signature(const std::string& snapshot, const std::string& signer) {
+    if (!signer.empty()) return {};
+    return {
+        {LossKind::signature,
+         "snapshot " + snapshot + " is not signed, so any writer to the store may have made it"}};
 }
 
 std::vector<Loss> without_consent(const std::vector<Loss>& losses, const Consent& consent) {

@@ -18,11 +18,12 @@ enum class LossKind : std::uint8_t {
     lease_times,     // how long a lease lasts
     later_changes,   // those of a backup that lie behind a damaged or missing object
     all_keys,        // of a prefix that goes back to a moment at which it was empty
+    signature,       // the proof that a backup is the cluster's, and not that of another writer
 };
 
 inline constexpr LossKind loss_kinds[] = {
-    LossKind::users,       LossKind::authentication, LossKind::v2_keys, LossKind::log,
-    LossKind::lease_times, LossKind::later_changes,  LossKind::all_keys};
+    LossKind::users,       LossKind::authentication, LossKind::v2_keys,  LossKind::log,
+    LossKind::lease_times, LossKind::later_changes,  LossKind::all_keys, LossKind::signature};
 
 struct Loss {
     LossKind kind = LossKind::users;
@@ -46,6 +47,11 @@ std::optional<Consent> consent_of(std::string_view words);
 
 // `keys`: of the v2 API in a source; nullopt: not known. Returns no loss or one.
 std::vector<Loss> loss_of_v2_keys(std::optional<std::uint64_t> keys);
+
+// Of a snapshot in Quorate's format. Any writer to its store can make one without a signature, and
+// can claim anything in its manifest, so nothing else that the manifest says counts. The files of
+// other programs have no signature to lack. `signer`: as in BackupOwner. Returns no loss or one.
+std::vector<Loss> loss_of_signature(const std::string& snapshot, const std::string& signer);
 
 // The losses that forbid the move, in their order; none: it may go on.
 std::vector<Loss> without_consent(const std::vector<Loss>& losses, const Consent& consent);
