@@ -106,7 +106,7 @@ def real_samples(plugin):
         sound = Supervised(3)
         single = Supervised(1)
         failing = Supervised(1, ["quorate.backup.continuous=true", "quorate.backup.store=s3://none/q",
-                                 "quorate.beginFrom.empty=true"])
+                                 "quorate.backup.encryptTo={none}", "quorate.beginFrom.empty=true"])
         releases = (sound, single, failing)
         for release in releases:
             stack.callback(release.end)

@@ -3,6 +3,7 @@ test('image', python, args: [files('image_test.py'), source_root, quorate], depe
   env: quiet, suite: 'deploy', timeout: 120)
 test('up', python, args: [files('up_test.py'), source_root], env: quiet, suite: 'deploy')
 test('chart', python, args: [files('chart_test.py'), source_root], env: quiet, suite: 'deploy', timeout: 120)
+test('backup-chart', python, args: [files('backup_chart_test.py'), source_root], env: quiet, suite: 'deploy', timeout: 120)
 test('etcd-chart', python, args: [files('etcd_chart_test.py'), source_root], env: quiet, suite: 'deploy', timeout: 120)
 test('vcluster-chart', find_program('/usr/bin/python3'), args: [files('vcluster_chart_test.py'), source_root], env: quiet, suite: 'deploy', timeout: 120)
 test('alerts', python, args: [files('alerts_test.py'), source_root], env: quiet, suite: 'deploy', timeout: 120)

@@ -17,7 +17,20 @@
 {{- $backup = mergeOverwrite $backup (dict "schedule" $auto.schedule "timeZone" ($auto.timezone | default "")
       "store" (dig "storage" "s3" "url" "" $auto) "credentials" ($credential.secretName | default "") "keep" (join "," $keep)) }}
 {{- end }}
+{{- /* Earlier charts had the default `withIdentity: false` and no withoutIdentity, and --reuse-values keeps those
+       defaults. Only beside the newer default is `false` the word of a person. */}}
+{{- $isUnwanted := or $backup.withoutIdentity (and (hasKey $backup "withoutIdentity") (eq (toString $backup.withIdentity) "false")) }}
+{{- /* The pod for volumeClaim never gets the CA's key, and clients of the chart etcd trust their owner's CA. */}}
+{{- $isDefault := and (or $backup.schedule $backup.continuous) (without $backup.encryptTo "none") (not $backup.volumeClaim) (not .Owner) }}
+{{- $_ := set $backup "withoutIdentity" (not (empty $isUnwanted)) }}
+{{- $_ = set $backup "withIdentity" (and (not $isUnwanted) (not (empty (or $backup.withIdentity $isDefault)))) }}
 {{- toYaml $backup }}
+{{- end }}
+
+{{- /* The settings of the backup that runs now, as JSON. `helm template`, and so Argo CD, sees none. */}}
+{{- define "quorate.runningBackup" -}}
+{{- $config := lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-config" (include "quorate.name" .)) }}
+{{- index ($config.data | default dict) "backup.json" | default "{}" }}
 {{- end }}
 
 {{- /* "true" when the store is on a claim of its own, which a pod of its own mounts. */}}
@@ -35,8 +48,8 @@ release: {{ include "quorate.name" . }}
 
 {{- define "quorate.checkBackup" -}}
 {{- $backup := include "quorate.backup" . | fromYaml }}
-{{- if and $backup.secrets (not $backup.withIdentity) }}
-{{- fail "quorate.backup.secrets: are stored only together with the CA; set quorate.backup.withIdentity: true, or remove them" }}
+{{- if and $backup.secrets (not (or $backup.withIdentity $backup.withoutIdentity .Values.quorate.beginFrom.identity)) }}
+{{- fail "quorate.backup.secrets: are stored only together with the CA; set quorate.backup.encryptTo and withIdentity: true, or remove them" }}
 {{- end }}
 {{- if or $backup.schedule $backup.continuous }}
 {{- if and $backup.withIdentity (not (without $backup.encryptTo "none")) }}
@@ -61,8 +74,15 @@ release: {{ include "quorate.name" . }}
 {{- end }}
 {{- else if hasPrefix "/" $directory }}
 {{- $mounted := false }}
-{{- range .Values.controlPlane.statefulSet.persistence.addVolumeMounts }}
-{{- if hasPrefix (printf "%s/" (trimSuffix "/" .mountPath)) $directory }}{{ $mounted = true }}{{ end }}
+{{- $persistence := .Values.controlPlane.statefulSet.persistence }}
+{{- range $persistence.addVolumeMounts }}
+{{- if hasPrefix (printf "%s/" (trimSuffix "/" .mountPath)) $directory }}{{ $mounted = .name | default true }}{{ end }}
+{{- end }}
+{{- $ofEachPod := list }}
+{{- range $persistence.addVolumes }}{{ if or (hasKey . "emptyDir") (hasKey . "ephemeral") }}{{ $ofEachPod = append $ofEachPod .name }}{{ end }}{{ end }}
+{{- range $persistence.volumeClaimTemplates }}{{ $ofEachPod = append $ofEachPod (.metadata).name }}{{ end }}
+{{- if and (has $mounted $ofEachPod) (gt (int (.Values.controlPlane.statefulSet.highAvailability).replicas) 1) }}
+{{- fail (printf "quorate.backup.store: each pod has a volume %s of its own, so the backup would be scattered over the pods; mount a volume that all replicas share, or use a remote store such as s3://bucket/prefix" $mounted) }}
 {{- end }}
 {{- if and (not $mounted) .InVCluster }}
 {{- fail "quorate.backup.store: a file:// store needs a volume that all replicas share; mount one with controlPlane.statefulSet.persistence.addVolumes and addVolumeMounts" }}
@@ -81,6 +101,12 @@ release: {{ include "quorate.name" . }}
 {{- fail (printf "quorate.backup.env: %s has valueFrom; give it a value, or make it a key of the Secret that quorate.backup.credentials names" .name) }}
 {{- end }}
 {{- end }}
+{{- if and (regexMatch "^(s3://|oci://|rclone:)" $backup.store) (not $backup.encryptTo) }}
+{{- $running := include "quorate.runningBackup" . | fromJson }}
+{{- if not (and $running.enabled (eq (toString $running.store) $backup.store) (not $running.encrypt_to)) }}
+{{- fail (printf `quorate.backup.encryptTo: %s would get every key and Secret in plain text; to accept that, use --set quorate.backup.encryptTo={none}. To encrypt, make a key with the package age, and keep its file elsewhere, since no restore works without it; run: age-keygen -o backup-key.txt; then repeat this command with --set quorate.backup.encryptTo={"$(age-keygen -y backup-key.txt)"}` $backup.store) }}
+{{- end }}
+{{- end }}
 {{- end }}
 {{- end }}
 
@@ -96,13 +122,21 @@ release: {{ include "quorate.name" . }}
 {{- $environment := dict }}
 {{- range $backup.env }}{{ $_ := set $environment .name (ternary "" (toString .value) (kindIs "invalid" .value)) }}{{ end }}
 {{- $settings = dict "enabled" true "store" $backup.store "continuous" $backup.continuous "schedule" $schedule
-      "keep" $backup.keep "drill" $backup.drill "encrypt_to" $backup.encryptTo "environment" $environment "secret" $backup.credentials
+      "keep" (eq $backup.keep "none" | ternary "" $backup.keep) "drill" $backup.drill "encrypt_to" $backup.encryptTo "environment" $environment "secret" $backup.credentials
       "pod" (ternary (printf "%s-backup.%s" (include "quorate.name" .) .Release.Namespace) "" (eq (include "quorate.backupPod" .) "true")) }}
+{{- /* Only the store shows whether the backup is new (adapters/backup/default_retention.hpp). */}}
+{{- if not $backup.keep }}{{ $_ := set $settings "keep_by_default" true }}{{ end }}
+{{- else }}
+{{- $from := .Values.quorate.beginFrom }}
+{{- /* A single file is no store in which a backup could go on. */}}
+{{- if and $from.store (not (regexMatch `\.(age|db|gz|tar|tgz|zip|zst)$` $from.store)) }}
+{{- $settings = merge $settings (dict "former_store" $from.store "secret" ($from.credentials | default "")) }}
 {{- end }}
+{{- end }}
+{{- if $backup.withIdentity }}{{ $_ := set $settings "with_identity" true }}{{ end }}
+{{- if $backup.withoutIdentity }}{{ $_ := set $settings "without_identity" true }}{{ end }}
 {{- /* Also without a backup of its own, a cluster takes them from that of quorate.beginFrom. */}}
-{{- if $backup.withIdentity }}
-{{- $settings = merge $settings (dict "with_identity" true "kept_secrets" ($backup.secrets | default list)) }}
-{{- end }}
+{{- with $backup.secrets }}{{ $_ := set $settings "kept_secrets" . }}{{ end }}
 {{- toPrettyJson $settings }}
 {{- end }}
 

@@ -1,4 +1,4 @@
-# As vCluster's documentation has it.
+# As vCluster's documentation has it, and a key for the backup.
 controlPlane:
   backingStore: {etcd: {embedded: {enabled: true}}}
 snapshots:
@@ -9,3 +9,5 @@ snapshots:
     storage:
       type: s3
       s3: {url: "s3://backups/prod", credential: {secretName: s3-key}}
+quorate:
+  backup: {encryptTo: [age1example]}

@@ -73,11 +73,14 @@ data:
       "continuous": false,
       "drill": "",
       "enabled": true,
-      "encrypt_to": [],
+      "encrypt_to": [
+        "age1example"
+      ],
       "environment": {},
       "keep": "last=14,within=30d",
       "pod": "",
       "schedule": "CRON_TZ=Europe/Berlin 0 */12 * * *",
       "secret": "s3-key",
-      "store": "s3://backups/prod"
+      "store": "s3://backups/prod",
+      "with_identity": true
     }
