@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "adapters/backup/default_retention.hpp"
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/base/warn.hpp"
 #include "adapters/base/wording.hpp"
@@ -103,6 +104,11 @@ std::string RunReporter::warning_of(const BackupRun& run) {
     if (keeps_starting_over(run))
         return "it needs one snapshot after another, so the states between them may be missing; "
                "look for a client that compacts the newest revisions or keeps changing users";
+    if (is_unpruned_)
+        return std::string(
+                   "nothing is deleted, because it began without retention rules; give "
+                   "the chart's quorate.backup.keep or --keep either none or rules such as ") +
+               default_retention;
     return "";
 }
 

@@ -52,6 +52,7 @@ class RunReporter {
     void print(const std::string& line) const { options_.print(line); }
     void warn(const std::string& line) const { options_.warn(line); }
     void warn_once(const Failure& failure);
+    void note_unpruned_store() { is_unpruned_ = true; }  // the default retention does not apply
 
     void publish(const BackupRun& run, std::span<const RuleId> rules);
     Instant stored_until() const { return stored_until_; }  // as it was published last
@@ -74,6 +75,7 @@ class RunReporter {
     std::set<RuleId> repeated_;  // rules of the routine that were logged since other news
     std::string failure_;        // that was logged last; empty: it has ended
     std::string warning_;
+    bool is_unpruned_ = false;
     Instant stored_until_;
     std::uint64_t counted_bytes_ = 0;
 };

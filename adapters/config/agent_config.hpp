@@ -44,6 +44,8 @@ struct BackupSpec {
     // the details.
     std::string how_to_change = {};
     std::function<std::vector<std::string>(const BackupSettings&)> details = {};
+    // What a person has yet to decide about these settings, with the commands; empty: nothing.
+    std::function<std::string(const BackupSettings&)> advice = {};
 };
 
 struct CertificatesSpec {

@@ -24,6 +24,10 @@ struct quorate::JsonFields<quorate::agent::BackupSettings> {
         field("pod", x.pod, may_be_missing);
         field("with_identity", x.with_identity, may_be_missing);
         field("kept_secrets", x.kept_secrets, may_be_missing);
+        field("without_identity", x.without_identity, may_be_missing);
+        field("keep_by_default", x.keep_by_default, may_be_missing);
+        field("former_store", x.former_store, may_be_missing);
+        field("former_keys", x.former_keys, may_be_missing);
     }
 };
 
@@ -31,6 +35,12 @@ namespace quorate::agent {
 
 bool is_encrypted(const BackupSettings& settings) {
     return !settings.encrypt_to.empty() && settings.encrypt_to.front() != "none";
+}
+
+BackupSettings settings_for_store(const BackupSettings& own, const std::string& store) {
+    if (store.empty() || store == own.store) return own;
+    if (!is_encrypted(own)) return {.store = store};
+    return {.store = store, .encrypt_to = own.encrypt_to, .with_identity = own.with_identity};
 }
 
 Result<BackupSettings> parse_backup_settings(std::string_view text, const std::string& where) {

@@ -24,18 +24,29 @@ struct BackupSettings {
     std::string schedule = {};  // empty: every 24 hours
     std::string keep = {};      // empty: nothing is deleted
     std::string drill = {};     // empty: no drills
-    // Public keys. The one word "none" permits plain objects in a store that has encrypted ones;
-    // an empty list does not.
+    // Public keys. The one word "none" permits plain objects in a remote store, and in one that has
+    // encrypted objects. With an empty list, only a backup that was running in plain text goes on.
     std::vector<std::string> encrypt_to = {};
     Variables environment = {};  // what the store needs and is not secret, such as AWS_REGION
     std::string secret = {};     // in Kubernetes: the Secret with the store's credentials
     std::string pod = {};        // in Kubernetes: the Service of a pod that alone reaches the store
     bool with_identity = false;  // each snapshot holds a pki::ClusterIdentity; only with encryption
     std::vector<std::string> kept_secrets = {};  // in Kubernetes: the Secrets that are part of it
+    bool without_identity = false;  // a person has said so; encryption then does not add it
+    bool keep_by_default = false;   // with an empty `keep`: adapters/backup/default_retention.hpp
+    // While the backup is off: the store that the cluster began from, until a person has decided
+    // whether the cluster goes on there, and the public keys of that backup. Nothing is written to
+    // this store, since the cluster may be a copy.
+    std::string former_store = {};
+    std::vector<std::string> former_keys = {};
     bool operator==(const BackupSettings&) const = default;
 };
 
 bool is_encrypted(const BackupSettings& settings);
+
+// For a snapshot of the same cluster in `store`. Another store gets only the cluster's keys, and
+// its choice about the identity: the consent to plain text was given for one store.
+BackupSettings settings_for_store(const BackupSettings& own, const std::string& store);
 
 // Refused: `text` is not such a file. `where` names it in the message.
 Result<BackupSettings> parse_backup_settings(std::string_view text, const std::string& where);

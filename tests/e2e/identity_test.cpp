@@ -29,8 +29,7 @@ struct BackupWithIdentity : testing::Test {
     }
     // Without changes between snapshots, a program that starts again goes on with the last one.
     void enable() {
-        must_run({"backup", "enable", store, "--encrypt-to", public_key(), "--with-identity",
-                  "--snapshots-only"});
+        must_run({"backup", "enable", store, "--encrypt-to", public_key(), "--snapshots-only"});
         await_identity_with("PRIVATE KEY");
     }
     // Of the newest snapshot that is complete.
@@ -78,7 +77,8 @@ TEST_F(BackupWithIdentity, IsRefusedWithoutEncryption) {
     EXPECT_THAT(ran.err, HasSubstr("--encrypt-to"));
     EXPECT_TRUE(fs::is_empty(store));
     enable();
-    EXPECT_EQ(cluster.command({"backup", "enable", "--encrypt-to", "none"}).status, 2);
+    const Ran plain = cluster.command({"backup", "enable", "--encrypt-to", "none"});
+    EXPECT_THAT(plain.out, HasSubstr("not encrypted; snapshots")) << plain.err;
 }
 
 TEST_F(BackupWithIdentity, FoundsAClusterWithTheSameSettingsThatOldClientsAccept) {

@@ -377,6 +377,7 @@ TEST_P(SnapshotsOfOneRelease, AreKeptOnAVolumeOfAPod) {
     std::ofstream(dir / "kubectl") << R"(#!/bin/sh
 case "$*" in
 *"get statefulsets"*) echo '{"items": [{"metadata": {"name": "db"}, "spec": {"replicas": 1}}]}' ;;
+*"get configmap"*) printf %s '{"data": {"backup.json": "{\"enabled\": false}"}}' ;;
 *"get pods"*) echo '{"items": [{"metadata": {"name": "db-0"}, "status": {"phase": "Running"}}]}' ;;
 *)
     while [ "$1" != -- ]; do shift; done

@@ -80,14 +80,15 @@ def plan_migration(machine):
 def fill_servers(machines):
     first = machines[0]
     printed = first.must(f"quorate server install --cluster-init {SETTINGS}")
+    for machine in machines:
+        machine.must("install -d -o quorate /srv/store")
+    # With more servers, a folder that they do not share is refused.
+    first.must("quorate wait --for steady; quorate backup enable file:///srv/store --keep last=47")
     for other in machines[1:]:
         other.must(re.search(r"quorate server install .*", printed).group())
     first.must("quorate wait --for steady")
     write_keys(first, ". /var/lib/quorate/client.env; etcdctl")
-    for machine in machines:
-        machine.must("install -d -o quorate /srv/store")
-    first.must("install -d -o quorate /srv/shop; quorate client add shop --to /srv/shop;"
-               "quorate backup enable file:///srv/store --keep last=47; quorate wait --for steady")
+    first.must("install -d -o quorate /srv/shop; quorate client add shop --to /srv/shop; quorate wait --for steady")
 
 
 def fill_adopted(machines):

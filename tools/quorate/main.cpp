@@ -9,6 +9,7 @@
 #include "tools/cli/command_line.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/cli/umask.hpp"
+#include "tools/quorate/encryption.hpp"
 #include "tools/quorate/guide.hpp"
 #include "tools/quorate/places/local.hpp"
 #include "tools/quorate/plugin/plugin.hpp"
@@ -77,6 +78,8 @@ int main(int argc, char** argv) {
         return run_program("kubectl quorate", guide_to_plugin(), kubectl::add_verbs, argc + 1,
                            words.data());
     }
+    note_typed_command(kubectl::is_plugin(argv[0]) ? "kubectl quorate" : "quorate",
+                       {argv + 1, argv + argc});
     if (kubectl::is_plugin(argv[0]))
         return run_program("kubectl quorate", guide_to_plugin(), kubectl::add_verbs, argc, argv);
     return run_program("quorate", guide_to_quorate(), add_verbs, argc, argv, enter_directory);

@@ -6,6 +6,7 @@
 #include <sstream>
 #include <utility>
 
+#include "adapters/backup/default_retention.hpp"
 #include "adapters/backup/drill.hpp"
 #include "adapters/backup/prune.hpp"
 #include "adapters/backup/schedule.hpp"
@@ -13,11 +14,16 @@
 #include "adapters/base/environment.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/warn.hpp"
+#include "adapters/base/wording.hpp"
+#include "adapters/config/plain_backup.hpp"
 #include "adapters/json/text.hpp"
 #include "adapters/machine/home.hpp"
 #include "adapters/object_store/check.hpp"
 #include "adapters/object_store/program_filter.hpp"
+#include "adapters/pki/identity.hpp"
+#include "adapters/pki/signing_key.hpp"
 #include "adapters/places/machine/shared_config.hpp"
+#include "adapters/seed/restore_source.hpp"
 
 namespace quorate::machine {
 namespace {
@@ -25,9 +31,6 @@ namespace {
 using agent::BackupSettings;
 using agent::is_store_variable;
 using agent::Variables;
-
-// Without retention a store grows until it is full. This deletes nothing younger than a week.
-constexpr const char* default_backup_keep = "within=7d,weekly=5,monthly=12";
 
 bool variable_is_path(std::string_view name) {
     return name.ends_with("_FILE") || name.ends_with("_DIR") || name.ends_with("_CONFIG") ||
@@ -98,15 +101,17 @@ void remember_own_variables(BackupPlan& plan, bool is_other_store) {
                 value;
 }
 
-void apply_backup_change(const BackupChange& change, BackupSettings& settings) {
+std::string absolute_store(const std::string& place) {
+    std::error_code ignored;  // open_store() reports a path that cannot be used
+    return store::is_url(place) ? place : std::filesystem::absolute(place, ignored).string();
+}
+
+void apply_backup_change(const BackupChange& change, bool is_adopted, BackupSettings& settings) {
     const auto take = [](const std::string& given, std::string& setting) {
         if (!given.empty()) setting = given == "none" ? "" : given;
     };
     if (!change.store.empty()) {
-        std::error_code ignored;  // open_store() reports a path that cannot be used
-        const std::string place = store::is_url(change.store)
-                                      ? change.store
-                                      : std::filesystem::absolute(change.store, ignored).string();
+        const std::string place = absolute_store(change.store);
         // The consent to plain objects was given for one store.
         if (place != settings.store && !settings.store.empty() && !is_encrypted(settings))
             settings.encrypt_to.clear();
@@ -114,11 +119,20 @@ void apply_backup_change(const BackupChange& change, BackupSettings& settings) {
     }
     settings.enabled = change.enabled.value_or(settings.enabled);
     settings.continuous = change.continuous.value_or(settings.continuous);
-    settings.with_identity = change.with_identity.value_or(settings.with_identity);
     take(change.schedule, settings.schedule);
     take(change.keep, settings.keep);
     take(change.drill, settings.drill);
-    if (!change.encrypt_to.empty()) settings.encrypt_to = change.encrypt_to;
+    const bool has_new_keys =
+        !change.encrypt_to.empty() && change.encrypt_to != settings.encrypt_to;
+    if (has_new_keys) settings.encrypt_to = change.encrypt_to;
+    if (change.with_identity) settings.without_identity = !*change.with_identity;
+    // A running server adds the identity to an older backup. A start must need no change for that.
+    if (has_new_keys || !change.tolerates_outage)
+        settings.with_identity =
+            change.with_identity.value_or(holds_identity_by_default(settings, is_adopted));
+    if (!change.enabled) return;  // neither on nor off was asked for
+    settings.former_store.clear();
+    settings.former_keys.clear();
 }
 
 Result<void> check_backup_values(const BackupSettings& settings) {
@@ -140,7 +154,7 @@ Result<void> check_backup_values(const BackupSettings& settings) {
     if (settings.with_identity && !is_encrypted(settings))
         return refused(
             "would put the CA's private key into a backup that is not encrypted; add --encrypt-to "
-            "KEY, or --without-identity",
+            "KEY, or leave this option out",
             "--with-identity");
     if (settings.encrypt_to.size() > 1 && std::ranges::count(settings.encrypt_to, "none") > 0)
         return refused("none cannot be combined with keys; give one or the other",
@@ -184,6 +198,29 @@ Result<void> check_backup_store(const BackupPlan& plan) {
             return tl::unexpected(listed.error());
     }
     return store::check_store(*opened, store::StoreUse::continuous_backup);
+}
+
+// As after `backup create` from cron. A store that cannot be listed may have such snapshots.
+bool has_own_snapshots(const Layout& layout, const BackupPlan& plan) {
+    const auto key = pki::public_signing_key(layout.pki() / pki::signing_key_file);
+    if (!key) return false;  // the cluster is yet to be founded
+    const ScopedVariables variables = with_variables_of(plan);
+    const auto opened = store::open_store(plan.settings.store);
+    const auto listed = opened ? backup::list_snapshots(**opened) : tl::unexpected(opened.error());
+    return !listed || std::ranges::count(listed->snapshots, *key, &backup::Manifest::signer) > 0;
+}
+
+// Empty: age-keygen cannot derive them, as from an SSH key.
+std::vector<std::string> public_keys_of(const std::string& private_key) {
+    std::string printed;
+    const auto age = store::ProgramFilter::start({"age-keygen", "-y"}, [&](std::string_view bytes) {
+        printed += bytes;
+        return Result<void>();
+    });
+    const auto text = read_file(private_key).value_or(std::nullopt);
+    if (!age || !text || !(*age)->write(*text) || !(*age)->finish()) return {};
+    std::istringstream lines(printed);
+    return {std::istream_iterator<std::string>(lines), {}};
 }
 
 // nullopt: the file is damaged, and the change names no store to begin again with.
@@ -235,12 +272,13 @@ Result<BackupPlan> plan_backup(const Layout& layout, const BackupChange& change,
     const BackupPlan before = remembered.value_or(BackupPlan());
     BackupPlan plan = before;
     BackupSettings& settings = plan.settings;
-    apply_backup_change(change, settings);
+    const bool is_adopted = present(layout.adopted_members());
+    apply_backup_change(change, is_adopted, settings);
     if (before.settings.store.empty() && !settings.store.empty() && settings.keep.empty() &&
         change.keep.empty())
-        settings.keep = default_backup_keep;
+        settings.keep = backup::default_retention;
     QUORATE_TRY(check_backup_values(settings));
-    if (settings.with_identity && present(layout.adopted_members()))
+    if (settings.with_identity && is_adopted)
         return refused(
             "the clients of an adopted cluster trust its owner's CA, which Quorate does not have; "
             "keep a copy of that yourself",
@@ -252,14 +290,16 @@ Result<BackupPlan> plan_backup(const Layout& layout, const BackupChange& change,
             return refused("needs a store, such as s3://bucket/prefix or file:///path", "backup");
         const bool is_other_store = settings.store != before.settings.store;
         plan.is_other_store = is_other_store;
+        plan.begins = is_other_store || !before.settings.enabled;
+        if (plan.begins && agent::leaves_in_plain_text(settings.store, settings.encrypt_to))
+            return refused(agent::would_be_plain + change.how_to_encrypt, settings.store);
         const std::string home = (layout.home() / "").string(), store = settings.store + "/";
         if (is_other_store && (store.starts_with(home) || store.starts_with("file://" + home)))
             warn(settings.store +
                  " is inside the cluster's directory, and would be lost with it; choose a store on "
                  "another disk");
         remember_own_variables(plan, is_other_store);
-        const bool must_work =
-            is_other_store || !before.settings.enabled || !change.tolerates_outage;
+        const bool must_work = plan.begins || !change.tolerates_outage;
         const Variables earlier = all_variables_of(before);
         if (must_work || (!earlier.empty() && all_variables_of(plan) != earlier))
             if (auto works = check_backup_store(plan); !works) {
@@ -268,6 +308,10 @@ Result<BackupPlan> plan_backup(const Layout& layout, const BackupChange& change,
                 settings.environment = before.settings.environment;
                 plan.credentials = before.credentials;
             }
+        plan.spares_snapshots = is_other_store && change.keep.empty() &&
+                                settings.keep == backup::default_retention &&
+                                has_own_snapshots(layout, plan);
+        if (plan.spares_snapshots) settings.keep.clear();
     }
     plan.is_changed |= settings != before.settings || plan.credentials != before.credentials;
     return plan;
@@ -277,6 +321,46 @@ void save_backup(SharedConfig& config, const BackupPlan& plan) {
     if (!plan.is_changed) return;
     config.backup = plan.settings;
     config.credentials = plan.credentials;
+}
+
+bool holds_identity_by_default(const BackupSettings& settings, bool is_adopted) {
+    return is_encrypted(settings) && !settings.without_identity && !is_adopted;
+}
+
+// Without the settings of the backup itself: a new cluster must not write to the store unasked.
+Result<std::string> identity_of_server(const Layout& layout) {
+    const auto ca = QUORATE_TRY(pki::read_ca(layout.pki()));
+    if (!ca) return unavailable("holds no CA", layout.pki());
+    pki::ClusterIdentity identity{*ca, QUORATE_TRY(kept_setup(layout)).assigned,
+                                  QUORATE_TRY(read_file(layout.tls_names())).value_or("")};
+    std::erase_if(identity.settings,
+                  [](const auto& one) { return one.first.starts_with("backup_"); });
+    return identity_text(identity);
+}
+
+std::optional<BackupSettings> backup_after_restore(const std::string& place,
+                                                   const std::string& private_key) {
+    if (place.empty() || agent::is_a_file({place, ""})) return std::nullopt;
+    BackupSettings settings{.former_store = absolute_store(place)};
+    if (!private_key.empty()) settings.former_keys = public_keys_of(private_key);
+    if (!private_key.empty() && settings.former_keys.empty()) settings.former_keys = {"PUBLIC-KEY"};
+    return settings;
+}
+
+std::string advice_on_backup(const Layout& layout, const BackupSettings& settings) {
+    std::string enable = "quorate backup enable";
+    if (settings.enabled && agent::leaves_in_plain_text(settings.store, settings.encrypt_to))
+        return agent::is_plain + agent::how_to_encrypt(enable + in_dir(layout));
+    if (settings.enabled || settings.former_store.empty()) return {};
+    enable += " " + as_word(settings.former_store) + in_dir(layout);
+    for (const std::string& key : settings.former_keys)
+        enable += " --encrypt-to " + as_word(key);
+    return "this cluster began from " + settings.former_store +
+           ", and does not write there. If it is a copy, run: quorate backup disable" +
+           in_dir(layout) + "; if it replaces the former cluster, " +
+           (agent::leaves_in_plain_text(settings.former_store, settings.former_keys)
+                ? std::string("the store ") + agent::would_be_plain + agent::how_to_encrypt(enable)
+                : "run: " + enable);
 }
 
 std::string render(const BackupPlan& plan, const Layout& layout) {
@@ -289,6 +373,11 @@ std::string render(const BackupPlan& plan, const Layout& layout) {
         "; snapshots: " + (settings.schedule.empty() ? "24h" : settings.schedule) +
         "; keeps: " + (settings.keep.empty() ? "everything" : settings.keep) +
         (settings.drill.empty() ? "" : "; drills: " + settings.drill) + "\n";
+    if (plan.spares_snapshots)
+        text +=
+            "the store has snapshots of this cluster already, so none is deleted; to prune it: "
+            "quorate backup enable --keep " +
+            std::string(backup::default_retention) + in_dir(layout) + "\n";
     if (!plan.credentials.empty())
         text += "the store's credentials are kept in " +
                 backup_credentials_directory(layout).string() + "\n";

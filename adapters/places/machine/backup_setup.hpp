@@ -36,6 +36,7 @@ struct BackupChange {
     std::optional<bool> with_identity = {};
     // A store that is already in use may be away: that must not keep the cluster from starting.
     bool tolerates_outage = false;
+    std::string how_to_encrypt = {};  // ends the refusal of a remote store without a key
 };
 
 // The change that the settings backup_* ask for.
@@ -45,7 +46,9 @@ struct BackupPlan {
     agent::BackupSettings settings = {};
     agent::Variables credentials = {};
     bool is_changed = false;
-    bool is_other_store = false;  // than the one that D remembers
+    bool is_other_store = false;    // than the one that D remembers
+    bool begins = false;            // the backup was off, or went to another store
+    bool spares_snapshots = false;  // that the store has of this cluster, so nothing is pruned
 };
 
 // Applies the change to what D remembers, takes the store's variables from this process, and
@@ -53,6 +56,21 @@ struct BackupPlan {
 // it. Changes nothing in D.
 Result<BackupPlan> plan_backup(const Layout& layout, const BackupChange& change, const Warn& warn);
 void save_backup(SharedConfig& config, const BackupPlan& plan);
+
+// Whether a backup with these settings is to hold the CA, unless a person says otherwise. The
+// clients of an adopted cluster trust its owner's CA, which Quorate does not have.
+bool holds_identity_by_default(const agent::BackupSettings& settings, bool is_adopted);
+
+// The text of the cluster's pki::ClusterIdentity.
+Result<std::string> identity_of_server(const Layout& layout);
+
+// For a new cluster that begins with the data from `place`, and has no backup. `private_key`: the
+// file that opens that data; may be empty. nullopt: `place` is a file or empty, and no store.
+std::optional<agent::BackupSettings> backup_after_restore(const std::string& place,
+                                                          const std::string& private_key);
+
+// As BackupSpec::advice.
+std::string advice_on_backup(const Layout& layout, const agent::BackupSettings& settings);
 
 // "continuous backup to s3://backups/prod, encrypted; keeps ...", and where its credentials are.
 std::string render(const BackupPlan& plan, const Layout& layout);

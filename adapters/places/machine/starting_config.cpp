@@ -7,7 +7,6 @@
 #include "adapters/machine/home.hpp"
 #include "adapters/machine/record.hpp"
 #include "adapters/pki/ca_rotation.hpp"
-#include "adapters/pki/identity.hpp"
 #include "adapters/pki/signing_key.hpp"
 #include "adapters/places/machine/backup_setup.hpp"
 #include "adapters/places/machine/beginning.hpp"
@@ -19,17 +18,6 @@
 namespace quorate::machine {
 
 namespace {
-
-// Without the settings of the backup itself: a new cluster must not write to the store unasked.
-Result<std::string> identity_of_server(const Layout& layout) {
-    const auto ca = QUORATE_TRY(pki::read_ca(layout.pki()));
-    if (!ca) return unavailable("holds no CA", layout.pki());
-    pki::ClusterIdentity identity{*ca, QUORATE_TRY(kept_setup(layout)).assigned,
-                                  QUORATE_TRY(read_file(layout.tls_names())).value_or("")};
-    std::erase_if(identity.settings,
-                  [](const auto& one) { return one.first.starts_with("backup_"); });
-    return identity_text(identity);
-}
 
 agent::BackupSpec backup_spec_of(const Layout& layout, Ordinal self,
                                  const std::filesystem::path& etcd) {
@@ -50,6 +38,7 @@ agent::BackupSpec backup_spec_of(const Layout& layout, Ordinal self,
     program.environment = environment_without_store_variables();
     program.log = layout.log(self) / "backup.log";
     backup.how_to_change = "run `quorate backup enable STORE" + in_dir(layout) + "`";
+    backup.advice = std::bind_front(advice_on_backup, layout);
     backup.details = [file = as_word(program.log)](const agent::BackupSettings&) {
         return std::vector<std::string>{"tail", file};
     };

@@ -6,14 +6,18 @@
 #include "adapters/base/environment.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/own_program.hpp"
+#include "adapters/base/wording.hpp"
 #include "adapters/clock/clock.hpp"
+#include "adapters/config/plain_backup.hpp"
 #include "adapters/json/text.hpp"
 #include "adapters/kube/backup_secrets.hpp"
 #include "adapters/kube/client_secret.hpp"
 #include "adapters/kube/pod_paths.hpp"
+#include "adapters/kube/vcluster.hpp"
 #include "adapters/pki/pki.hpp"
 #include "adapters/pki/signing_key.hpp"
 #include "adapters/places/pod/backup_identity.hpp"
+#include "adapters/places/pod/vcluster.hpp"
 
 namespace quorate::pod {
 namespace {
@@ -48,6 +52,22 @@ Result<void> keep_backup_pod_certificate(const kube::Client& client, kube::Objec
                                       backup_secret_deadline, pki::client_name, &cache);
 }
 
+std::string advice_in_pods(const kube::ValuesCommand& upgrade,
+                           const agent::BackupSettings& settings) {
+    constexpr const char* key_option = "--set quorate.backup.encryptTo={KEY}";
+    if (settings.enabled && agent::leaves_in_plain_text(settings.store, settings.encrypt_to))
+        return agent::is_plain + agent::how_to_encrypt(upgrade.line, key_option) +
+               upgrade.afterwards;
+    if (settings.enabled || settings.former_store.empty()) return {};
+    std::string enable = upgrade.line + " --set quorate.backup.continuous=true --set " +
+                         as_word("quorate.backup.store=" + settings.former_store);
+    if (!settings.secret.empty()) enable += " --set quorate.backup.credentials=" + settings.secret;
+    return "quorate.beginFrom names " + settings.former_store +
+           ", and this cluster does not write there. If it is a copy, remove quorate.beginFrom "
+           "from the values; if it replaces the former cluster, run: " +
+           enable + upgrade.afterwards;
+}
+
 }  // namespace
 
 agent::BackupSpec backup_of_any_pod(const std::filesystem::path& config) {
@@ -74,6 +94,12 @@ Result<agent::Variables> begin_variables(const std::filesystem::path& config) {
     return all;
 }
 
+bool takes_former_identity(const agent::BackupSpec& backup, const agent::BackupSettings& settings) {
+    const auto begin = begin_variables(backup.settings.parent_path());
+    const bool has_private_key = begin && begin->contains("QUORATE_BEGIN_IDENTITY");
+    return settings.with_identity || (has_private_key && !settings.without_identity);
+}
+
 agent::BackupSpec backup_spec_of(const std::filesystem::path& config,
                                  std::shared_ptr<const kube::Client> client,
                                  const kube::Names& names, const std::string& pod) {
@@ -95,6 +121,8 @@ agent::BackupSpec backup_spec_of(const std::filesystem::path& config,
                                     : keep_backup_pod_certificate(*api, *cache, names);
     };
     backup.how_to_change = "update the Secret, or quorate.backup in the Helm values";
+    backup.advice = std::bind_front(advice_in_pods,
+                                    kube::command_for_values(names, vcluster_volume().has_value()));
     backup.details = [names, pod](const agent::BackupSettings& settings) {
         using Words = std::vector<std::string>;
         if (settings.pod.empty())

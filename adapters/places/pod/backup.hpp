@@ -18,6 +18,9 @@ namespace quorate::pod {
 // What agents and the backup's pod share. `config`: the directory of the chart's ConfigMap.
 agent::BackupSpec backup_of_any_pod(const std::filesystem::path& config);
 
+// Whether a new cluster with these settings looks for the CA in the backup that it begins from.
+bool takes_former_identity(const agent::BackupSpec& backup, const agent::BackupSettings& settings);
+
 // For the agent of the pod `pod`.
 agent::BackupSpec backup_spec_of(const std::filesystem::path& config,
                                  std::shared_ptr<const kube::Client> client,

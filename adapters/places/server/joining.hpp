@@ -30,6 +30,7 @@ struct ServerStart {
     std::function<Result<void>(const std::vector<ReplicaAddress>&)> check_members = {};
     // Called for a new cluster before `stage_data`: the identity of the one that it replaces.
     std::function<Result<std::optional<pki::ClusterIdentity>>()> former_identity = {};
+    std::optional<agent::BackupSettings> backup = {};  // of a new cluster
 };
 
 enum class StartOutcome { was_a_server, founded, joined };

@@ -8,6 +8,7 @@
 #include "adapters/machine/desired.hpp"
 #include "adapters/machine/seal.hpp"
 #include "adapters/pki/ca_rotation.hpp"
+#include "adapters/places/machine/backup_setup.hpp"
 #include "adapters/servers/calls.hpp"
 
 namespace quorate::servers {
@@ -93,6 +94,26 @@ Result<consensus::SharedState> make_change(const AskChange& ask, consensus::Chan
 
 Result<void> change_shared_config(const AskChange& ask, const machine::ConfigChange& change) {
     return write_config(ask, change, [](consensus::WriteFiles write) { return write; });
+}
+
+Result<std::optional<consensus::WriteFiles>> completed_files(
+    const consensus::SharedState& state, const std::vector<std::string>& tls_names) {
+    bool is_changed = false;
+    const auto complete = [&](machine::SharedConfig& config, const auto&) {
+        const machine::SharedConfig before = config;
+        for (const std::string& name : tls_names)
+            if (("\n" + config.tls_names).find("\n" + name + "\n") == std::string::npos)
+                config.tls_names += name + "\n";
+        if (config.backup &&
+            machine::holds_identity_by_default(*config.backup, !config.adopted.empty()))
+            config.backup->with_identity = true;
+        is_changed = config != before;
+        return Result<void>();
+    };
+    const auto texts =
+        QUORATE_TRY(machine::changed_texts(texts_in(state.files), complete, state.record));
+    if (!is_changed) return std::nullopt;
+    return consensus::WriteFiles{state.files_revision, QUORATE_TRY(shared_files_of(texts))};
 }
 
 Result<void> begin_lock_out(const AskChange& ask, const std::vector<consensus::ServerId>& untrusted,

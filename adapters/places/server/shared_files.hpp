@@ -29,6 +29,12 @@ Result<consensus::SharedState> make_change(const AskChange& ask, consensus::Chan
 // Unavailable: the server does not run, or has no majority.
 Result<void> change_shared_config(const AskChange& ask, const machine::ConfigChange& change);
 
+// What a server adds to the shared files by itself: its names of --tls-san, so that every
+// certificate and the backup have them, and the identity to an encrypted backup that was set up
+// before that was the default. nullopt: nothing is missing.
+Result<std::optional<consensus::WriteFiles>> completed_files(
+    const consensus::SharedState& state, const std::vector<std::string>& tls_names);
+
 // Makes the change LockOut (core/consensus/lock_out.hpp). `restarts`: its first rollout.
 Result<void> begin_lock_out(const AskChange& ask, const std::vector<consensus::ServerId>& untrusted,
                             const Operation& restarts);

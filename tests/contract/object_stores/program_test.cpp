@@ -31,8 +31,8 @@ struct BackupProgram : ScriptedS3 {
         return ran.out + ran.err;
     }
     test::Ran create_snapshot(const std::string& store) const {
-        return test::run(
-            {test::quorate_binary(), "backup", "create", store, "--endpoint", endpoint});
+        return test::run({test::quorate_binary(), "backup", "create", store, "--endpoint", endpoint,
+                          "--encrypt-to", "none"});
     }
     bool has_object(const char* suffix) const {
         const std::vector<HttpRequest> all = server.requests();
@@ -61,7 +61,7 @@ TEST_F(BackupProgram, KeepsEveryChangeWhenItsKeyIsRotated) {
         return std::nullopt;
     };
     const test::Process backup({test::quorate_binary(), "backup", "follow", url, "--endpoint",
-                                endpoint, "--spool", dir / "spool"},
+                                endpoint, "--spool", dir / "spool", "--encrypt-to", "none"},
                                dir / "backup.log");
     ASSERT_TRUE(test::eventually([&] { return has_object(".json"); }))
         << test::text_of(dir / "backup.log");

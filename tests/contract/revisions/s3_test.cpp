@@ -76,7 +76,7 @@ TEST_P(HungS3Server, CostsTheBackupNoChange) {
     const auto follow = [&] {
         return test::Process({test::quorate_binary(), "backup", "follow", "s3://backups",
                               "--endpoint", cluster.at(0).endpoint().client_url, "--spool",
-                              dir / "spool", "--prove-every", GetParam()},
+                              dir / "spool", "--prove-every", GetParam(), "--encrypt-to", "none"},
                              dir / "follow.log");
     };
     const auto await_read = [&](Revision revision) {

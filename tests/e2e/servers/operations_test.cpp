@@ -189,7 +189,7 @@ TEST_F(OperatedServers, AreReplacedByOneThatHasTheirCaNamesAndSettings) {
     std::string public_key = run({"age-keygen", "-y", key}).out;
     public_key.pop_back();
     found(add_machine(), {"--tls-san", "etcd.example.com", "--set", "quota=300MiB"});
-    at('a').must({"backup", "enable", store, "--encrypt-to", public_key, "--with-identity"});
+    at('a').must({"backup", "enable", store, "--encrypt-to", public_key});
     await("a snapshot", [&] { return status(at('a'))["backup"].value("snapshot", "") != ""; });
     at('a').power_off();
 

@@ -167,9 +167,12 @@ Result<std::unique_ptr<Remote>> KubectlLocator::find() const {
 Result<agent::BackupSettings> KubectlLocator::backup_in(const std::string& store) const {
     const auto cluster = QUORATE_TRY(kubectl::Cluster::find(arguments_));
     const auto backup = backup_settings_of(cluster);
-    if (!store.empty() && !(backup && backup->store == store))
-        return agent::BackupSettings{.store = store};
+    if (!backup && !store.empty())
+        return bad_input(text_of(backup.error()) +
+                         "; the keys of the cluster's backup are not "
+                         "known, so give --encrypt-to with a key, or with none");
     if (!backup) return from_cluster(backup.error());
+    if (!store.empty() && backup->store != store) return settings_for_store(*backup, store);
     use_key_of_backup(cluster, backup->store);
     if (!backup->store.empty()) return *backup;
     return bad_input("STORE: is missing, and " + cluster.name() +

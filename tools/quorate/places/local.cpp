@@ -13,6 +13,7 @@
 #include "adapters/pki/signing_key.hpp"
 #include "adapters/places/machine/backup_setup.hpp"
 #include "adapters/status/status_json.hpp"
+#include "tools/quorate/encryption.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/migration/report.hpp"
 #include "tools/quorate/places/pod.hpp"
@@ -70,12 +71,8 @@ class DirectoryLocator final : public Locator {
         return std::unique_ptr<Remote>(local_remote(dir_));
     }
     Result<agent::BackupSettings> backup_in(const std::string& store) const override {
-        const auto settings =
-            as_input(agent::read_backup_settings(backup_settings_file(home_at(dir_))));
-        if (!store.empty() && !(settings && *settings && (*settings)->store == store))
-            return agent::BackupSettings{.store = store};
-        if (!settings) return tl::unexpected(settings.error());
-        if (*settings && !(*settings)->store.empty()) return **settings;
+        const auto own = QUORATE_TRY(as_input(backup_settings_in(home_at(dir_))));
+        if (!(store + own.store).empty()) return settings_for_store(own, store);
         return bad_input("STORE: is missing, and no cluster in " + dir_ +
                          " has had a backup; name one");
     }

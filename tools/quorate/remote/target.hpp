@@ -47,8 +47,8 @@ class Locator {
     // The one that the options name, also if it holds no cluster. Empty: they name none.
     virtual std::string directory() const { return {}; }
     virtual Result<std::unique_ptr<Remote>> find() const = 0;
-    // The settings of the cluster's backup, if `store` is its store or empty; otherwise only that
-    // store. Fails if neither names a store.
+    // The settings of the cluster's backup, if `store` is its store or empty; otherwise as
+    // settings_for_store(). Fails if neither names a store, or if the settings cannot be read.
     virtual Result<agent::BackupSettings> backup_in(const std::string& store) const = 0;
     // The public key that signs the cluster's backups; empty: there is none, or it cannot be read.
     virtual std::string own_signer() const = 0;

@@ -13,6 +13,7 @@
 #include "adapters/places/server/loopback.hpp"
 #include "adapters/process/etcd_binary.hpp"
 #include "tools/cli/printable.hpp"
+#include "tools/quorate/encryption.hpp"
 #include "tools/quorate/remote/member.hpp"
 #include "tools/quorate/up/checks.hpp"
 
@@ -27,6 +28,7 @@ Result<machine::BackupPlan> settle_backup(const std::string& wanted, const machi
     if (!wanted.empty()) choices.backup_store = wanted;
     machine::BackupChange change = machine::backup_change_of(choices);
     change.tolerates_outage = true;
+    change.how_to_encrypt = how_to_repeat_encrypted("--set backup_encrypt_to=KEY");
     for (std::string* setting :
          {&choices.backup_store, &choices.backup_schedule, &choices.backup_keep,
           &choices.backup_drill, &choices.backup_encrypt_to})

@@ -6,9 +6,13 @@
 #include <algorithm>
 #include <iostream>
 
+#include "adapters/base/files.hpp"
+#include "adapters/base/random.hpp"
+#include "adapters/base/scratch.hpp"
 #include "adapters/json/field.hpp"
 #include "adapters/places/machine/backup_setup.hpp"
 #include "tools/cli/printable.hpp"
+#include "tools/quorate/encryption.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/places/server.hpp"
 #include "tools/quorate/remote/await.hpp"
@@ -120,6 +124,33 @@ std::string advice_on_folder(const machine::Layout& layout, const std::string& s
            as_word((std::filesystem::path(folder) / "quorate").string());
 }
 
+// The leader's server writes the backup, so a folder that each server has by itself would get a
+// part of it.
+Result<void> check_folder_is_shared(const machine::Layout& layout, const std::string& folder) {
+    const ServerRemote cluster(layout);
+    std::vector<Replica> others = cluster.replicas();
+    std::erase_if(others, [&](const Replica& one) { return cluster.is_here(one.ordinal); });
+    if (others.empty()) return {};
+    const questions::FindProbe question{folder, random_number()};
+    const Scratch probe(question.file());
+    QUORATE_TRY(replace_file(probe.path(), "written by quorate backup enable\n"));
+    for (const auto& [server, found] : ask_each(cluster, others, question)) {
+        if (!found)
+            return failure_of(found.error().cause,
+                              "is not known to be shared with " + server.name + " (" +
+                                  text_of(found.error()) +
+                                  "); repeat this when that server answers",
+                              folder);
+        if (!*found)
+            return bad_input(server.name +
+                                 " cannot read a file that this server has just written there; "
+                                 "mount one shared disk there on every server, or use a remote "
+                                 "store such as s3://bucket/prefix",
+                             folder);
+    }
+    return {};
+}
+
 Result<void> change_backup(const BackupArguments& arguments, const machine::BackupChange& change) {
     const machine::Layout layout = home_at(arguments.dir);
     QUORATE_TRY(as_input(check_backup_home(layout, change)));
@@ -133,14 +164,12 @@ Result<void> change_backup(const BackupArguments& arguments, const machine::Back
     const std::string folder = without_file_scheme(store);
     if (auto open = check_service_can_write(layout, folder); !open && plan->settings.enabled)
         return open;
+    if (!layout.is_of_up() && plan->begins && folder.starts_with('/'))
+        QUORATE_TRY(check_folder_is_shared(layout, folder));
     QUORATE_TRY(ServerRemote(layout).change_config([&](machine::SharedConfig& config, const auto&) {
         save_backup(config, *plan);
         return Result<void>();
     }));
-    if (!layout.is_of_up() && plan->is_other_store && folder.starts_with('/'))
-        warn(
-            "the server that leads writes the backup, so every server must have the same disk at " +
-            store);
     std::cout << render(*plan, layout) << std::flush;
     if (plan->settings.enabled && !must_run(layout))
         std::cout << "it begins with the next: quorate up" << in_dir(layout) << "\n";
@@ -175,7 +204,8 @@ Verb add_backup(const Verb& program) {
                       "retention rules, such as last=3,daily=7; none keeps all snapshots");
     enable
         .add_option("--encrypt-to", change.encrypt_to,
-                    "public key (age or SSH) to encrypt with; repeatable; none ends encryption")
+                    "public key (age or SSH) to encrypt with; repeatable; a remote store needs "
+                    "one, or none for plain text")
         .one_value_each_time();
     enable.add_option("--drill", change.drill,
                       "when to test-restore the newest snapshot, such as 7d; none ends the drills");
@@ -185,15 +215,16 @@ Verb add_backup(const Verb& program) {
         .excludes({"--snapshots-only"});
     enable.add_flag("--with-identity", arguments->with_identity,
                     "also store the CA and the settings, so that --from founds a cluster that the "
-                    "same clients accept; needs encryption");
+                    "same clients accept; the default with encryption");
     enable
         .add_flag("--without-identity", arguments->without_identity,
-                  "store neither with later snapshots; the default")
+                  "store neither with later snapshots")
         .excludes({"--with-identity"});
     enable.add_flag("--begin-empty", arguments->begins_empty,
                     "back up an empty cluster although the store has another cluster's data");
     enable.runs([arguments] {
         arguments->change.enabled = true;
+        arguments->change.how_to_encrypt = how_to_repeat_encrypted();
         if (arguments->continuous || arguments->snapshots_only)
             arguments->change.continuous = arguments->continuous;
         if (arguments->with_identity || arguments->without_identity)

@@ -7,8 +7,11 @@
 #include "adapters/base/files.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/clock/clock.hpp"
+#include "adapters/config/plain_backup.hpp"
+#include "adapters/places/machine/backup_setup.hpp"
 #include "adapters/seed/stopped_member.hpp"
 #include "tools/quorate/accept_loss.hpp"
+#include "tools/quorate/encryption.hpp"
 #include "tools/quorate/etcd_access.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/print/output.hpp"
@@ -34,7 +37,24 @@ struct CreateArguments : TargetArguments {
     backup::EtcdAccess access;
     std::string data;
     std::string etcd;
+    // Taken from the cluster's backup.
+    bool is_plain_as_before = false;
+    std::string identity;
 };
+
+// The CA goes only to the keys that the cluster's backup gives it to.
+void protect_like(const agent::BackupSettings& backup, const std::optional<machine::Layout>& home,
+                  CreateArguments& arguments) {
+    arguments.is_plain_as_before = backup.enabled;
+    if (arguments.public_keys.empty()) arguments.public_keys = backup.encrypt_to;
+    if (!backup.with_identity || arguments.public_keys != backup.encrypt_to || !home ||
+        !has_server(*home))
+        return;
+    // The data of a damaged server is worth a snapshot also without it.
+    const auto identity = identity_of_server(*home);
+    if (!identity) warn(text_of(identity.error()) + "; the snapshot will not have the CA");
+    arguments.identity = identity.value_or("");
+}
 
 void warn_of_own_volume(const std::string& store) {
     if (store.starts_with(store::in_pod) && present(kube::pod_data_dir) &&
@@ -48,7 +68,7 @@ void add_new_snapshot(const Verb& verb, CreateArguments& arguments) {
                     "retention rules to apply after the snapshot, as for prune");
     verb.add_option("--encrypt-to", arguments.public_keys,
                     "public key (age or SSH) to encrypt with; repeatable; needs the age program; "
-                    "none: plain beside encrypted snapshots; default: as the backup to this store")
+                    "none: plain text; default: the keys of the cluster's backup")
         .one_value_each_time();
     add_output(verb, arguments.output);
 }
@@ -62,7 +82,11 @@ Result<void> create_snapshot(const CreateArguments& arguments,
     warn_of_own_volume(arguments.store);
     const auto keep = QUORATE_TRY(as_input(backup::retention_of(arguments.keep)));
     const auto member = QUORATE_TRY(from_cluster(find()));
-    const auto protection = QUORATE_TRY(as_input(protection_of(member, arguments.public_keys)));
+    if (agent::leaves_in_plain_text(arguments.store, arguments.public_keys) &&
+        !arguments.is_plain_as_before)
+        QUORATE_TRY(check_plain_backup_goes_on(arguments.store, member.origin.lineage));
+    auto protection = QUORATE_TRY(as_input(protection_of(member, arguments.public_keys)));
+    protection.identity = arguments.identity;
     if (const auto& port = member.port) {
         const auto losses = loss_of_v2_keys(etcd::count_v2_keys(*port, seconds(30)));
         QUORATE_TRY(check_consent(losses, arguments.accepted_losses, port->url));
@@ -93,9 +117,14 @@ Result<void> create_snapshot(const CreateArguments& arguments,
 }
 
 Result<void> create_from_cluster(CreateArguments arguments) {
-    const auto backup = QUORATE_TRY(arguments.locator->backup_in(arguments.store));
-    arguments.store = backup.store;
-    if (arguments.public_keys.empty()) arguments.public_keys = backup.encrypt_to;
+    const auto backup = arguments.locator->backup_in(arguments.store);
+    if (!backup && (arguments.store.empty() || arguments.public_keys.empty()))
+        return tl::unexpected(backup.error());
+    if (backup) {
+        arguments.store = backup->store;
+        const std::string dir = arguments.locator->directory();
+        protect_like(*backup, dir.empty() ? std::nullopt : std::optional(home_at(dir)), arguments);
+    }
     std::vector<std::string> words{"create", arguments.store, "--output", arguments.output};
     if (!arguments.keep.empty()) words.insert(words.end(), {"--keep", arguments.keep});
     for (const std::string& key : arguments.public_keys)
@@ -106,10 +135,17 @@ Result<void> create_from_cluster(CreateArguments arguments) {
                            [&] { return target->member(MemberChoice::any); });
 }
 
-Result<void> create_from_any_etcd(const CreateArguments& arguments) {
+Result<void> create_from_any_etcd(CreateArguments arguments) {
     if (arguments.endpoint.empty() && arguments.data.empty()) return create_from_cluster(arguments);
     if (arguments.store.empty())
         return bad_input("STORE: is missing; name one, such as file:///var/backups/etcd");
+    if (!arguments.data.empty() && arguments.public_keys.empty()) {
+        const auto home = machine::layout_at(machine::normal_path(arguments.data).parent_path());
+        const auto own = backup_settings_in(home);
+        if (!own)
+            return bad_input(text_of(own.error()) + "; give --encrypt-to with a key, or with none");
+        protect_like(settings_for_store(*own, arguments.store), home, arguments);
+    }
     std::error_code error;
     const std::filesystem::path workplace = std::filesystem::temp_directory_path(error);
     const Scratch scratch(scratch_path(workplace, "snapshot"));

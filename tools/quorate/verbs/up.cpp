@@ -10,7 +10,6 @@
 #include "adapters/base/reserve.hpp"
 #include "adapters/formats/conversion/survey.hpp"
 #include "adapters/formats/numbers.hpp"
-#include "adapters/object_store/object_store.hpp"
 #include "adapters/pki/signing_key.hpp"
 #include "adapters/places/machine/beginning.hpp"
 #include "adapters/places/machine/generations.hpp"
@@ -32,11 +31,25 @@
 namespace quorate::cli {
 namespace {
 
+// Of a new cluster. nullopt: a person has chosen, or the cluster begins from no store.
+std::optional<agent::BackupSettings> undecided_backup(const UpArguments& arguments,
+                                                      const UpPlan& plan) {
+    if (plan.backup.settings.enabled || arguments.backup == "none") return std::nullopt;
+    const auto former =
+        machine::backup_after_restore(arguments.from.place, arguments.from.private_key);
+    if (!former) return std::nullopt;
+    agent::BackupSettings settings = plan.backup.settings;
+    settings.former_store = former->former_store;
+    settings.former_keys = former->former_keys;
+    return settings;
+}
+
 // The cluster of 0 replicas has a server too, which keeps its settings.
 Result<void> found(const UpArguments& arguments, const UpPlan& plan) {
     const auto former = plan.former ? std::optional(plan.former->identity) : std::nullopt;
     machine::SharedConfig config = QUORATE_TRY(servers::first_config({}, {}, plan.setup, former));
     save_backup(config, plan.backup);
+    if (const auto undecided = undecided_backup(arguments, plan)) config.backup = undecided;
     const auto first_files = [&](const machine::Layout& files) {
         return arguments.from.place.empty() ? Result<void>() : announce_beginning(files);
     };
@@ -81,8 +94,7 @@ Result<void> renew_certificates_of_servers(const machine::Layout& any) {
 }
 
 // Without an identity, a store holds the data of a cluster, but neither its settings nor its CA.
-void print_what_was_not_restored(const UpPlan& plan, const Source& source, bool is_new) {
-    const std::string& from = source.place;
+void print_what_was_not_restored(const UpArguments& arguments, const UpPlan& plan, bool is_new) {
     const bool has_new_ca = is_new && !plan.former;
     if (plan.former) std::cout << identity_in_words(*plan.former) << std::endl;
     if (has_new_ca)
@@ -98,13 +110,8 @@ void print_what_was_not_restored(const UpPlan& plan, const Source& source, bool 
         is_new && key)
         std::cout << "backups are signed with a new key; keep it for --signed-by: " << *key
                   << std::endl;
-    if (plan.backup.settings.enabled) return;
-    std::error_code error;
-    const bool is_store = store::is_url(from) || std::filesystem::is_directory(from, error);
-    std::cout << "this cluster has no backup; to turn it on: quorate backup enable "
-              << (is_store ? as_word(from) : "STORE")
-              << (source.private_key.empty() ? "" : " --encrypt-to PUBLIC-KEY")
-              << in_dir(plan.layout) << std::endl;
+    if (const auto undecided = undecided_backup(arguments, plan))
+        std::cout << advice_on_backup(plan.layout, *undecided) << std::endl;
 }
 
 // The servers of an `up` that was killed. An etcd that has outlived them keeps serving, unless this
@@ -181,7 +188,7 @@ Result<void> stage_snapshot(const UpArguments& arguments, const UpPlan& plan) {
         stage_beginning(first, plan.setup, source_of_from(arguments, plan.layout), warn);
     if (!name) return unusable(name.error());
     std::cout << "starting with the data from " << *name << std::endl;
-    print_what_was_not_restored(plan, arguments.from, is_new);
+    print_what_was_not_restored(arguments, plan, is_new);
     return {};
 }
 
