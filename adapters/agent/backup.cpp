@@ -31,7 +31,8 @@ std::vector<std::string> follow_arguments(const BackupSpec& spec, const BackupSe
     };
     if (!settings.continuous) words.emplace_back("--snapshots-only");
     add("--schedule", settings.schedule);
-    add("--keep", settings.keep);
+    add("--keep", settings.keep.empty() && settings.keep_by_default ? "default" : settings.keep);
+    if (settings.encrypt_to.empty()) words.emplace_back("--plain-as-before");
     add("--drill", settings.drill);
     if (!settings.drill.empty()) add("--etcd", spec.etcd);
     for (const std::string& key : settings.encrypt_to)
@@ -402,6 +403,7 @@ BackupReport Backup::report() const {
             .what = "the backup's settings cannot be read: " + settings_trouble_,
             .doing = is_responsible() ? "goes on with the earlier settings" : "makes no backup",
             .next_step = {"give the settings again: " + spec_.how_to_change}};
+    if (settings_ && spec_.advice) report.advice = spec_.advice(*settings_);
     if (!settings_ || !settings_->enabled) return report;
     report.store = settings_->store;
     report.continuous = settings_->continuous;

@@ -4,6 +4,7 @@
 #include <thread>
 #include <utility>
 
+#include "adapters/backup/default_retention.hpp"
 #include "adapters/backup/prune.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/memory.hpp"
@@ -472,6 +473,15 @@ ContinuousBackup::Work ContinuousBackup::check_chain() {
 
 ContinuousBackup::Work ContinuousBackup::prune() {
     return [this, tail = tail_]() -> Conclusion {
+        if (options_.keep_is_default) {
+            const auto applies = default_retention_applies(*store_, tail->snapshot());
+            if (!applies) return failing(BackupTask::prune, applies.error());
+            if (!*applies)
+                return [this] {
+                    report_.note_unpruned_store();
+                    return BackupOutcome::done;
+                };
+        }
         const auto pruned = tidy_after(tail->snapshot(), *store_, options_.keep,
                                        [this](const std::string& line) { report_.warn(line); });
         if (!pruned) return failing(BackupTask::prune, pruned.error());

@@ -31,7 +31,8 @@ struct ContinuousBackupOptions {
     std::optional<Retention> keep;
     std::filesystem::path workplace;  // for copies of the database; without room there, $TMPDIR
     BackupRunSettings rules;
-    std::string identity = {};               // as in Protection
+    std::string identity = {};     // as in Protection
+    bool keep_is_default = false;  // then `keep` counts only if default_retention_applies()
     std::shared_ptr<LocalStore> local = {};  // the store, if this is the local backup
 };
 

@@ -55,6 +55,10 @@ Result<EtcdLog::Answer> Answerer::answer(const EtcdLog& asked) const {
     return EtcdLog::Answer(std::move(text));
 }
 
+Result<FindProbe::Answer> Answerer::answer(const FindProbe& asked) {
+    return ::eaccess(asked.file().c_str(), R_OK) == 0;
+}
+
 // Reading the files does not disturb an agent, and reaches back further than its memory.
 Result<Decisions::Answer> Answerer::answer(const Decisions& asked) const {
     ReplicaDecisions found = QUORATE_TRY(read_decisions(files_.journal, files_.replica, asked));

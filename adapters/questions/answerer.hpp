@@ -41,6 +41,7 @@ class Answerer final : public Line {
 
   private:
     Result<EtcdLog::Answer> answer(const EtcdLog& asked) const;
+    static Result<FindProbe::Answer> answer(const FindProbe& asked);
     Result<Decisions::Answer> answer(const Decisions& asked) const;
     Result<Journal::Answer> answer(const Journal& asked);
     Result<JournalRecords::Answer> answer(const JournalRecords& asked) const;

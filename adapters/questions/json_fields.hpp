@@ -47,6 +47,14 @@ struct JsonFields<questions::EtcdLog> {
 };
 
 template <>
+struct JsonFields<questions::FindProbe> {
+    static void of(auto& field, auto& x) {
+        field("directory", x.directory);
+        field("number", x.number);
+    }
+};
+
+template <>
 struct JsonFields<questions::Decisions> {
     static void of(auto& field, auto& x) {
         field("event", x.event);

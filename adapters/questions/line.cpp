@@ -46,6 +46,7 @@ Result<typename Asked::Answer> ask(Line& line, const Asked& question) {
 }
 
 template Result<EtcdLog::Answer> ask(Line&, const EtcdLog&);
+template Result<FindProbe::Answer> ask(Line&, const FindProbe&);
 template Result<Decisions::Answer> ask(Line&, const Decisions&);
 template Result<Journal::Answer> ask(Line&, const Journal&);
 template Result<JournalRecords::Answer> ask(Line&, const JournalRecords&);

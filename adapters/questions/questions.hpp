@@ -83,6 +83,18 @@ struct JournalRecords {
     EventSeq from;
 };
 
+// Whether the replica's machine can read the file that the asker has written into this directory.
+struct FindProbe {
+    static constexpr const char* name = "find-probe";
+    static constexpr Span work = seconds(10);  // the directory may be on a network
+    using Answer = bool;
+
+    std::string directory;
+    std::uint64_t number = 0;
+
+    std::string file() const { return directory + "/quorate-check-" + std::to_string(number); }
+};
+
 struct SetAsideData {
     std::vector<agent::KeptFolder> folders;  // newest first
     // Folders with the data and the keys of a removed server. Only a person deletes them.
@@ -183,7 +195,7 @@ struct Replay {
 };
 
 using VolumeQuestion =
-    std::variant<EtcdLog, Decisions, Journal, JournalRecords, SetAside, PurgeSetAside, AcceptLoss,
+    std::variant<EtcdLog, FindProbe, Decisions, Journal, JournalRecords, SetAside, PurgeSetAside, AcceptLoss,
                  Survey, Salvaged, SalvagedBytes, Certificates, RenewCertificates, Replay>;
 
 // For the questions below, `work` is all the time that the agent gets. A failure is `unavailable`

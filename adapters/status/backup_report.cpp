@@ -95,6 +95,8 @@ nlohmann::json backup_json(const BackupReport& report) {
     all["running"] = report.running;
     all["local"] = encoded(report.local);
     all.erase("problem");  // the report may come from another pod, and only the agent judges it
+    all.erase("advice");
+    if (!report.advice.empty()) all["advice"] = report.advice;
     if (report.store.empty()) {
         all["state"] = report.known ? "none" : "unknown";
         return all;
@@ -118,6 +120,7 @@ BackupReport backup_in(const nlohmann::json& json) {
                         .progress = parse_backup_progress(
                             json.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace)),
                         .health = decoded<BackupHealth>(field(json, "/state"))};
+    report.advice = text_field(json, "/advice");
     if (field(json, "/age_us").is_number()) report.age = Span{number_field(json, "/age_us")};
     report.local = decoded<std::vector<LocalCopy>>(field(json, "/local"));
     return report;

@@ -71,6 +71,7 @@ struct BackupReport {
     std::optional<Span> age = {};  // of the newest state in the store
     std::optional<Finding> problem = {};
     WrittenSnapshot written = {};
+    std::string advice = {};  // BackupSpec::advice, from every agent, also while the backup is off
     std::vector<LocalCopy> local = {};  // an agent reports its own, and a cluster has those of all
 };
 

@@ -186,10 +186,10 @@ quorate:
     volumeClaim: ""  # name of a PersistentVolumeClaim, which the Deployment <release>-backup mounts at /backup
     credentials: ""  # Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; if empty, the pods' role is used
     env: []  # {name, value}, such as AWS_REGION and AWS_ENDPOINT_URL
-    keep: ""  # such as last=3,daily=7,monthly=12; if empty, all snapshots are kept
-    encryptTo: []  # age or SSH public keys; [none] permits plain snapshots in a store that has encrypted ones
-    withIdentity: false  # also store the CA, which beginFrom then takes; needs encryptTo
-    secrets: []  # further Secrets of the namespace to store and create again; needs withIdentity
+    keep: ""  # such as last=3,daily=7,monthly=12; none keeps all; if empty, a new backup keeps within=7d,weekly=5,monthly=12
+    encryptTo: []  # age or SSH public keys; a remote store needs one, or [none] for plain text
+    withoutIdentity: false  # true: an encrypted backup does not hold the CA, and beginFrom does not take it
+    secrets: []  # further Secrets of the namespace to store and create again; needs encryptTo
     drill: ""  # how often to test a restore, such as 7d; needs continuous: true
     resources: {}  # of the pod for volumeClaim; defaults to controlPlane.statefulSet.resources
 

@@ -419,7 +419,8 @@ class Laws(unittest.TestCase):
         def stateful_set(*values):
             return rendered(*values).partition("\nkind: StatefulSet\n")[2].partition("\n---")[0].strip()
         on = "quorate.backup.continuous=true"
-        for values in ([on, "quorate.backup.store=s3://b", "quorate.backup.credentials=key", "quorate.backup.env[0].name=AWS_REGION"],
+        for values in ([on, "quorate.backup.store=s3://b", "quorate.backup.credentials=key", "quorate.backup.env[0].name=AWS_REGION",
+                        "quorate.backup.encryptTo={age1a}"],
                        [on, "quorate.backup.store=file:///backup", "quorate.backup.volumeClaim=c"],
                        ["quorate.beginFrom.store=s3://b"]):
             self.assertEqual(stateful_set(*values), stateful_set(), values)

@@ -70,6 +70,7 @@ class Values(unittest.TestCase):
 
     def test_the_agent_gets_the_files_that_it_gets_from_the_own_chart(self):
         values = ["quorate.backup.store=s3://b/p", "quorate.backup.continuous=true", "quorate.clients={shop}",
+                  "quorate.backup.encryptTo={age1a}",
                   "quorate.beginFrom.store=s3://b/old", "quorate.settings.unresponsive_after=3m",
                   "controlPlane.backingStore.etcd.embedded.extraArgs={--log-level=warn}",
                   "controlPlane.statefulSet.highAvailability.replicas=5"]

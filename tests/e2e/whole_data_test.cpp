@@ -168,7 +168,7 @@ TEST_F(WholeData, ADatabaseWithoutItsLogNeedsConsent) {
     expect_stop(run(create), "log", "--wal-dir");
     create.insert(create.end(), {"--accept-loss", "log"});
     EXPECT_EQ(run(create).status, 0);
-    EXPECT_EQ(plan(dir / "store")["keys"], 1);
+    EXPECT_EQ(plan(dir / "store", {"--accept-loss", "signature"})["keys"], 1);
     shell("ln -s $PWD/elsewhere data/member/wal");
     EXPECT_NE(cluster.command({"migrate", "plan", data}).out.find("4 keys"), std::string::npos);
 }

@@ -103,8 +103,7 @@ TEST_F(Backup, BringsItsCaAndNamedSecretsBackButReplacesNoSecretThatExists) {
     const std::string add = "controlPlane.statefulSet.persistence.add";
     Words values = with_shared_volume(
         {"quorate.backup.continuous=true", "quorate.backup.store=file:///backup",
-         "quorate.backup.encryptTo={" + public_key + "}", "quorate.backup.withIdentity=true",
-         "quorate.backup.secrets={tokens,other}"});
+         "quorate.backup.encryptTo={" + public_key + "}", "quorate.backup.secrets={tokens,other}"});
     values.insert(values.end(),
                   {add + "Volumes[1].name=key", add + "Volumes[1].secret.secretName=key",
                    add + "VolumeMounts[1].name=key", add + "VolumeMounts[1].mountPath=/key"});
@@ -120,6 +119,10 @@ TEST_F(Backup, BringsItsCaAndNamedSecretsBackButReplacesNoSecretThatExists) {
     create("other", "--from-literal=value=old");
     await_printed("(the backup to file:///backup fails: .*tokens: does not exist)");
     create("tokens", "--from-literal=value=first");
+    // vCluster makes this one, and its backup holds it unasked.
+    const Words defaults = cluster().is_in_vcluster() ? Words{"q-certs"} : Words{};
+    for (const std::string& name : defaults)
+        create(name, "--from-literal=ca.crt=old");
     await_backup();
     etcdctl({"put", "greeting", "hello"});
     const std::string first = backup()["snapshot"];
@@ -150,6 +153,8 @@ TEST_F(Backup, BringsItsCaAndNamedSecretsBackButReplacesNoSecretThatExists) {
     EXPECT_EQ(data_of("tokens"), tokens);
     EXPECT_EQ(data_of("q-etcd-certs"), ca);
     EXPECT_EQ(data_of("other"), other);
+    for (const std::string& name : defaults)
+        EXPECT_NE(data_of(name), "");
     cluster().await("the Event about the Secret that was kept", [&] {
         return cluster()
                    .kubectl({"get", "events", "--field-selector=reason=SecretNotRestored"})

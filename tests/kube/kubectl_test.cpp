@@ -492,10 +492,14 @@ TEST_F(Kubectl, AClusterGoesBackToASnapshotAlsoWithoutItsClaims) {
     etcdctl(0, {"put", "/registry/pods/ns/a", "now"});
     etcdctl(0, {"put", "/registry/secrets/ns/b", "now"});
 
-    const std::string plan = must_quorate({"restore", "plan", store, "q"});
+    const std::string plan =
+        must_quorate({"restore", "plan", store, "--accept-loss=signature", "q"});
     EXPECT_TRUE(has(plan, "pods            0                0            1")) << plan;
     EXPECT_TRUE(has(plan, "secrets         1                0            0")) << plan;
-    const Words apply{"restore", "apply", store, "--approve", word_after(plan, "--approve"), "q"};
+    const Words apply{"restore",   "apply",
+                      store,       "--accept-loss=signature",
+                      "--approve", word_after(plan, "--approve"),
+                      "q"};
     EXPECT_TRUE(has(must_quorate(apply), "restored"));
     EXPECT_EQ(etcdctl(2, {"get", "--print-value-only", "/registry/pods/ns/a"}), "then\n");
     EXPECT_EQ(etcdctl(2, {"get", "/registry/secrets/ns/b"}), "");
@@ -509,9 +513,11 @@ TEST_F(Kubectl, AClusterGoesBackToASnapshotAlsoWithoutItsClaims) {
         cluster().must_kubectl({"delete", "pvc", "data-q-" + std::to_string(replica)});
     cluster().scale(3);
     cluster().await("the agent of replica 0", [&] { return !cluster().status(0).is_null(); });
-    const std::string again = must_quorate({"restore", "plan", store, "q"});
+    const std::string again =
+        must_quorate({"restore", "plan", store, "--accept-loss=signature", "q"});
     EXPECT_TRUE(has(again, "no member is serving")) << again;
-    must_quorate({"restore", "apply", store, "--approve", word_after(again, "--approve"), "q"});
+    must_quorate({"restore", "apply", store, "--accept-loss=signature", "--approve",
+                  word_after(again, "--approve"), "q"});
     EXPECT_EQ(etcdctl(1, {"get", "--print-value-only", "/registry/pods/ns/a"}), "then\n");
     EXPECT_EQ(cluster().record().epoch, Epoch{3});
 }
@@ -527,11 +533,11 @@ TEST_F(Kubectl, ARestoreEndsWithoutItsCommandWhileTheReplicaCountIsSetBack) {
     fs::create_directory(store);
     must_quorate({"backup", "create", store, "q"});
     etcdctl(0, {"put", "a", "now"});
-    const std::string token =
-        word_after(must_quorate({"restore", "plan", store, "q"}), "--approve");
+    const std::string token = word_after(
+        must_quorate({"restore", "plan", store, "--accept-loss=signature", "q"}), "--approve");
     const std::string pod = cluster().pod_uid(0);
-    const Ran left =
-        quorate({"restore", "apply", store, "--approve", token, "--timeout", "1ms", "q"});
+    const Ran left = quorate({"restore", "apply", store, "--accept-loss=signature", "--approve",
+                              token, "--timeout", "1ms", "q"});
     // On a slow machine the restore is done before the command's first look.
     EXPECT_TRUE(has(left.err, "the agents go on") || has(left.out + left.err, ": done"))
         << left.out << left.err;

@@ -60,7 +60,7 @@ Guide guide_to_quorate() {
             {"set", "set quota=8GiB"},
             {"upgrade", "upgrade --etcd 3.7 --plan"},
             {"backup enable", "backup enable file:///var/backups/etcd"},
-            {"backup enable", "backup enable s3://backups/prod --keep daily=7,weekly=5"},
+            {"backup enable", "backup enable s3://backups/prod --encrypt-to age1... --keep daily=7"},
             {"backup list", "backup list"},
             {"backup get", "backup get --at 10m --to etcd.db"},
             {"restore plan", "restore plan --at 10m"},

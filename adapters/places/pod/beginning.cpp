@@ -138,7 +138,7 @@ Result<void> restore_identity(const agent::AgentConfig& agent, RecordStore& stor
                               Notices& notices, const Warn& warn) {
     const auto settings =
         agent::read_backup_settings(agent.backup->settings).value_or(std::nullopt);
-    if (!settings || !settings->with_identity || !volume_is_empty(agent) ||
+    if (!settings || !takes_former_identity(*agent.backup, *settings) || !volume_is_empty(agent) ||
         cluster_may_be_founded(store, client, names, warn))
         return {};
     // The signing key is fetched with the store's credentials.
@@ -150,13 +150,12 @@ Result<void> restore_identity(const agent::AgentConfig& agent, RecordStore& stor
         if (!former && former.error().cause == FailureCause::needs_key)
             return refused(
                 "holds the CA of the former cluster, which needs the backup's private key; mount "
-                "that and set quorate.beginFrom.identity to its path, or remove withIdentity and "
-                "secrets "
-                "from quorate.backup to begin with a new CA",
+                "that and set quorate.beginFrom.identity to its path, or set "
+                "quorate.backup.withoutIdentity=true to begin with a new CA",
                 source.place);
         if (!former) {
             QUORATE_TRY(check_is_chosen_in_values(source));
-            return tl::unexpected(former.error());
+            return tl::unexpected(with_values_of_begin_from(former.error()));
         }
         if (!*former) {
             warn(source.place + ": holds no CA and no Secrets of this cluster; none is created");

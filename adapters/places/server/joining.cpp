@@ -443,6 +443,7 @@ class FirstStart {
             setup =
                 QUORATE_TRY(checked_setup(agent::with_former_settings(*former, start_.settings)));
         machine::SharedConfig config = QUORATE_TRY(first_config(options_, token_, setup, former));
+        config.backup = start_.backup;
         if (start_.member) config.adopted = {*start_.member};
         consensus::Acceptor acceptor = consensus::founding_acceptor(
             {Ordinal{0}, {random_number()}}, Desired{1, PodManagement::ordered});

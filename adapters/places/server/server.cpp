@@ -184,6 +184,7 @@ class Server {
              {follow_network(), follow_membership(), replication_.keep_key_list()})
             if (!followed) print(text_of(followed.error()));
         follow();
+        complete_shared_files();
         tend_children();
         const std::string trouble = trouble_in(replication_.view());
         if (std::exchange(trouble_, trouble) != trouble && !trouble.empty()) {
@@ -192,6 +193,18 @@ class Server {
             voters_ = 0;
         }
         tick_timer_.set(tick_period, [this] { tick(); });
+    }
+
+    // After a conflict or without a majority, a later tick tries again.
+    void complete_shared_files() {
+        const consensus::SharedState* state = replication_.state();
+        if (!serves_ || state == nullptr || completed_revision_ == state->files_revision) return;
+        completed_revision_ = state->files_revision;
+        const auto write = completed_files(*state, local_.options.tls_names);
+        if (!write) return print(text_of(write.error()));
+        if (*write)
+            replication_.submit(**write, seconds(10),
+                                [this](const auto&) { completed_revision_.reset(); });
     }
 
     // Only once etcd serves: it may be on the same disk, and its first start needs the most room.
@@ -349,7 +362,8 @@ class Server {
     std::optional<consensus::SharedState> copied_;
     std::vector<ReplicaAddress> adopted_;  // as the agent knows them
     std::vector<std::string> certified_;
-    std::vector<pki::NamedClient> clients_;  // as they are remembered
+    std::optional<std::uint64_t> completed_revision_;  // of the shared files
+    std::vector<pki::NamedClient> clients_;            // as they are remembered
     std::optional<process::RecordedProcess> etcd_;
 
     std::map<std::string, Instant> printed_;  // until when each is not repeated

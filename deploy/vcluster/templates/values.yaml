@@ -8,7 +8,7 @@
 {{- $agent := dict "Values" (include "vcluster.agentValues" . | fromJson) "InVCluster" true "Chart" .Chart
       "Release" (dict "Name" "" "Namespace" "$(POD_NAMESPACE)") "Template" .Template "Capabilities" .Capabilities -}}
 {{- include "quorate.checkBackup" (merge (dict "Values" (dict "controlPlane" (dict "statefulSet" (dict "persistence"
-      (pick (((.Values.controlPlane).statefulSet).persistence | default dict) "addVolumeMounts"))))) $agent) -}}
+      (pick (((.Values.controlPlane).statefulSet).persistence | default dict) "addVolumes" "addVolumeMounts"))))) $agent) -}}
 {{- $owners := (.Values.controlPlane).statefulSet | default dict -}}
 {{- $prefix := "quorate-agent-" -}}
 {{- $labels := dict "app.kubernetes.io/name" "quorate" "app.kubernetes.io/component" "agent" -}}

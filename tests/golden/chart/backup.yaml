@@ -113,7 +113,8 @@ data:
       "pod": "",
       "schedule": "CRON_TZ=Europe/Berlin 0 */6 * * *",
       "secret": "s3-key",
-      "store": "s3://backups/prod"
+      "store": "s3://backups/prod",
+      "with_identity": true
     }
   begin-from.json: |
     {

@@ -512,6 +512,8 @@ std::string render_status(const agent::ClusterStatus& status, Colour colour,
     if (detail != Detail::brief)
         text +=
             render_set_aside(status.members) + render_local_backup(status) + render_backup(status);
+    if (detail != Detail::brief && !status.backup.advice.empty())
+        text += "backup: " + status.backup.advice + "\n";
     if (const auto& last = status.last_decision; last && detail == Detail::verbose)
         text += "last decision: " + named({last->replica}) + " #" +
                 std::to_string(last->event.value) + "  " + or_dash(last->reason) + "\n";

@@ -16,6 +16,7 @@
 #include "adapters/formats/conversion/survey.hpp"
 #include "adapters/formats/numbers.hpp"
 #include "adapters/kubeadm/node.hpp"
+#include "adapters/places/machine/backup_setup.hpp"
 #include "adapters/places/machine/beginning.hpp"
 #include "adapters/places/machine/generations.hpp"
 #include "adapters/places/server/adopting.hpp"
@@ -142,7 +143,8 @@ Result<StartOutcome> found_or_join(ServerArguments arguments, Span patience) {
         std::bind_front(stage_first_data, std::cref(arguments), std::cref(former)),
         arguments.new_member,
         arguments.check_members,
-        former_identity};
+        former_identity,
+        machine::backup_after_restore(arguments.from.place, arguments.from.private_key)};
     const StartOutcome outcome = QUORATE_TRY(become_server(layout, start, print_now));
     if (outcome != StartOutcome::was_a_server) QUORATE_TRY(settle_former_store(arguments, layout));
     if (outcome == StartOutcome::was_a_server && (arguments.founds || !arguments.settings.empty()))
@@ -270,7 +272,7 @@ void add_start_options(const Verb& verb, ServerArguments& arguments) {
                     "address at which others reach this server; none: the one that they see");
     verb.add_list(
         "--tls-san", [&options](const std::string& name) { options.tls_names.push_back(name); },
-        "further names for the certificate; those of the first server count for all");
+        "further names for the certificates of all servers");
     verb.add_option("--port-base", arguments.port_base,
                     "first of five ports, the same on all servers; default: 2379")
         .in_range(1U, 65'531U);

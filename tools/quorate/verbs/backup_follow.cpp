@@ -12,6 +12,7 @@
 
 #include <iostream>
 #include "adapters/backup/continuous_backup.hpp"
+#include "adapters/backup/default_retention.hpp"
 #include "adapters/backup/drill.hpp"
 #include "adapters/backup/prune.hpp"
 #include "adapters/backup/schedule.hpp"
@@ -19,12 +20,14 @@
 #include "adapters/base/files.hpp"
 #include "adapters/base/loop.hpp"
 #include "adapters/base/scratch.hpp"
+#include "adapters/config/plain_backup.hpp"
 #include "adapters/http/server.hpp"
 #include "adapters/machine/file_lock.hpp"
 #include "adapters/metrics/backup.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/accept_loss.hpp"
 #include "tools/quorate/distributions.hpp"
+#include "tools/quorate/encryption.hpp"
 #include "tools/quorate/etcd_access.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/places/local.hpp"
@@ -73,6 +76,7 @@ struct BackupFollowArguments {
     bool snapshots_only = false;
     Consent accepted_losses;
     std::shared_ptr<backup::LocalStore> local;  // the store, if this is the local backup
+    bool is_plain_as_before = false;
 };
 
 // Answers GET /metrics while the backup runs.
@@ -147,6 +151,13 @@ Result<void> follow(BackupFollowArguments arguments) {
     QUORATE_TRY(default_to_distribution(
         arguments.dir, arguments.endpoint, arguments.access,
         {arguments.store, arguments.spool, arguments.workplace, arguments.report}));
+    if (arguments.endpoint.empty() && arguments.public_keys.empty() &&
+        !arguments.is_plain_as_before) {
+        const auto own = settings_for_store(
+            QUORATE_TRY(as_input(backup_settings_in(home_at(arguments.dir)))), arguments.store);
+        arguments.public_keys = own.encrypt_to;
+        arguments.is_plain_as_before = own.enabled;
+    }
     const bool encrypts = std::ranges::any_of(arguments.public_keys,
                                               [](const std::string& key) { return key != "none"; });
     metrics::BackupMetrics metrics;
@@ -170,7 +181,9 @@ Result<void> follow(BackupFollowArguments arguments) {
         return refuse("--drill excludes --encrypt-to: a drill would need the private key");
     const auto identity = identity_in(arguments.identity_file, encrypts);
     if (!identity) return refuse(text_of(identity.error()));
-    const auto keep = backup::retention_of(arguments.keep);
+    const bool keep_is_default = arguments.keep == "default";
+    const auto keep =
+        backup::retention_of(keep_is_default ? backup::default_retention : arguments.keep);
     if (!keep) return refuse(text_of(keep.error()));
     // If an earlier run had it, its disk or the like is only away now.
     if (const auto opened = store::open_store(arguments.store);
@@ -215,6 +228,11 @@ Result<void> follow(BackupFollowArguments arguments) {
             report.refuse(text_of(member.error()));
             return tl::unexpected(member.error());
         }
+    if (agent::leaves_in_plain_text(arguments.store, arguments.public_keys) &&
+        !arguments.is_plain_as_before && !spool.noted_for(arguments.store)) {
+        const auto member = QUORATE_TRY(from_cluster(find_member()));
+        QUORATE_TRY(check_plain_backup_goes_on(arguments.store, member.origin.lineage));
+    }
     const BackupRunSettings rules{.proof_period = arguments.prove_every,
                                   .can_continue = !encrypts || arguments.snapshots_only,
                                   .drills = drills->has_value(),
@@ -222,7 +240,7 @@ Result<void> follow(BackupFollowArguments arguments) {
                                   .read_back_delay = arguments.local ? minutes(10) : Span{}};
     backup::Drill drill(*drills, arguments.store, arguments.etcd, warn);
     backup::ContinuousBackup({arguments.store, find_member, arguments.public_keys, *schedule, *keep,
-                              workplace, rules, *identity, arguments.local},
+                              workplace, rules, *identity, keep_is_default, arguments.local},
                              spool, drill, report, stopping)
         .back_up();
     return {};
@@ -275,8 +293,10 @@ void add_backup_follow(const Verb& backup) {
                     "serves /metrics for Prometheus at this address, such as 127.0.0.1:2390");
     verb.add_option("--report", arguments->report,
                     "writes the backup status to this file, as JSON");
-    verb.add_option("--keep", arguments->keep,
-                    "retention rules to apply after each snapshot, as for prune");
+    verb.add_option(
+        "--keep", arguments->keep,
+        "retention rules to apply after each snapshot, as for prune; the word default means "
+        "those of backup enable, unless the store has this cluster's snapshots");
     verb.add_option("--spool", arguments->spool,
                     "directory that buffers changes until they reach the store; survives restarts");
     verb.add_option("--workplace", arguments->workplace,
@@ -285,8 +305,11 @@ void add_backup_follow(const Verb& backup) {
     verb.add_flag("--snapshots-only", arguments->snapshots_only,
                   "takes the snapshots of --schedule, and saves no changes between them");
     verb.add_option("--encrypt-to", arguments->public_keys,
-                    "public key (age or SSH) to encrypt with; repeatable; needs the age program")
+                    "public key (age or SSH) to encrypt with; repeatable; needs the age program; "
+                    "none: plain text; default: the keys of the cluster's backup")
         .one_value_each_time();
+    verb.add_flag("--plain-as-before", arguments->is_plain_as_before,
+                  "goes on with a backup whose settings have no key; used by agents");
     verb.add_option(
         "--cluster-identity", arguments->identity_file,
         "file with the CA and the settings to store with each snapshot; used by agents");

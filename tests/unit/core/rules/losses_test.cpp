@@ -22,6 +22,11 @@ TEST(Losses, EachKindIsReadFromItsWord) {
     EXPECT_EQ(consent_of(""), Consent{});
 }
 
+TEST(Losses, OnlyASnapshotWithoutASignerLacksItsSignature) {
+    EXPECT_TRUE(loss_of_signature("monday", "ed25519:0c6e").empty());
+    EXPECT_EQ(loss_of_signature("monday", "").at(0).kind, LossKind::signature);
+}
+
 TEST(Losses, NoWordAgreesToEverything) { EXPECT_EQ(consent_of("users,all"), std::nullopt); }
 
 TEST(Losses, AKindIsNamedOnce) {
