@@ -71,6 +71,7 @@ ContinuousBackup::ContinuousBackup(ContinuousBackupOptions options, const Spool&
 void ContinuousBackup::back_up() {
     BackupRunSettings settings = options_.rules;
     if (former_ && !settings.snapshots_only) settings.spool_stored_until = former_->stored_until;
+    if (const auto member = options_.find_member()) start_ = start_of(*member);
     run_backup(settings, *this);
 }
 
@@ -105,6 +106,8 @@ void ContinuousBackup::decided(const BackupRun& state, std::span<const RuleId> r
     report_.progress.drill_trouble = drill_.trouble();
     const bool is_away = state.retry.store.failures > 0 ||
                          (state.has_unsent && state.store_task && store_task_.is_open());
+    if (start_ && (is_away || is_resumed_))
+        note_unchecked_start(spool_.directory(), *std::exchange(start_, std::nullopt));
     report_.progress.waiting_bytes = is_away ? spool_.size() : 0;
     report_.progress.written_revision = tail_ ? tail_->written() : Revision{};
     report_.publish(state, rules);
@@ -142,6 +145,8 @@ std::optional<BackupOutcome> ContinuousBackup::carry_out(BackupTask task) {
         case BackupTask::resume:
             return resume();
         case BackupTask::switch_chain:
+            start_.reset();
+            forget_unchecked_starts(spool_.directory());
             follow(std::exchange(next_tail_, nullptr));
             if (!options_.rules.snapshots_only) note_position();
             return BackupOutcome::done;
@@ -349,6 +354,14 @@ BackupOutcome ContinuousBackup::follow(Tail tail) {
     return BackupOutcome::done;
 }
 
+Result<HistoryPosition> ContinuousBackup::difference_of(const Source& source,
+                                                        HistoryPosition known) const {
+    if (known != HistoryPosition{}) return known;
+    return difference_at_start(
+        spool_.directory(), *store_,
+        owner_of(source.member.origin, source.protection.signing_key.public_key));
+}
+
 ContinuousBackup::Work ContinuousBackup::send_spool() {
     const Revision written = tail_ ? tail_->written() : Revision{};
     return [this, tail = tail_, written,
@@ -376,9 +389,11 @@ ContinuousBackup::Work ContinuousBackup::send_spool() {
 
 // A snapshot of a large database takes long, so a restart or a new leader goes on without one.
 ContinuousBackup::Work ContinuousBackup::look_up() {
-    return [this, source = source_, differs = differs_at_ != HistoryPosition{}]() -> Conclusion {
+    return [this, source = source_, known = differs_at_]() -> Conclusion {
         const Conclusion none = [] { return BackupOutcome::no_chain; };
-        if (differs) return none;
+        const auto differs_at = difference_of(source, known);
+        if (!differs_at) return failing(BackupTask::look_up, differs_at.error());
+        if (*differs_at != HistoryPosition{}) return none;
         auto listed = list_snapshots(*store_);
         // If the store refuses everything, the snapshot says so.
         if (!listed && listed.error().kind == FailureKind::refused) return none;
@@ -400,6 +415,7 @@ ContinuousBackup::Work ContinuousBackup::look_up() {
         return [this, newest, tail = std::make_shared<TailWriter>(std::move(*found))] {
             if (!options_.rules.snapshots_only)
                 report_.print(chain_text(*tail, ": continuing from revision "));
+            forget_unchecked_starts(spool_.directory());
             // What the store has beyond this run's own changes was not compared with the member.
             if (tail_ && newest->revision <= stored_ && tail_->join(*newest))
                 return BackupOutcome::same_chain;
@@ -430,8 +446,10 @@ Result<NewSnapshot> ContinuousBackup::snapshot_of_member(const Source& source,
 
 ContinuousBackup::Work ContinuousBackup::take_snapshot() {
     source_.protection.has_endorsed = last_signer_ == source_.protection.signing_key.public_key;
-    return [this, source = source_, differs_at = differs_at_]() -> Conclusion {
-        auto taken = snapshot_of_member(source, differs_at);
+    return [this, source = source_, known = differs_at_]() -> Conclusion {
+        const auto differs_at = difference_of(source, known);
+        if (!differs_at) return failing(BackupTask::take_snapshot, differs_at.error());
+        auto taken = snapshot_of_member(source, *differs_at);
         if (!taken) return failing(BackupTask::take_snapshot, taken.error());
         auto tail = std::make_shared<TailWriter>(std::move(*taken), source.protection);
         return [this, tail] {

@@ -19,6 +19,7 @@
 #include "adapters/backup/spool.hpp"
 #include "adapters/backup/store_task.hpp"
 #include "adapters/backup/tail_writer.hpp"
+#include "adapters/backup/unchecked_start.hpp"
 #include "core/engine/backup_run.hpp"
 
 namespace quorate::backup {
@@ -80,6 +81,7 @@ class ContinuousBackup final : public BackupPorts {
     BackupOutcome resume();
     BackupOutcome follow(Tail tail);
 
+    Result<HistoryPosition> difference_of(const Source& source, HistoryPosition known) const;
     Work send_spool();
     Work look_up();
     Work take_snapshot();
@@ -101,8 +103,9 @@ class ContinuousBackup final : public BackupPorts {
     std::string last_signer_;  // of a snapshot that this writer knows to have been in the store
     Tail tail_;                // null: no chain is followed
     Tail next_tail_;           // that waits for the switch
-    Revision stored_;          // the store has taken the changes of `tail_` up to here
-    bool is_resumed_ = false;  // `tail_` goes on from the spool, without the store's word
+    std::optional<UncheckedStart> start_;  // of this run, until it is noted or a chain begins
+    Revision stored_;                      // the store has taken the changes of `tail_` up to here
+    bool is_resumed_ = false;          // `tail_` goes on from the spool, without the store's word
     bool spool_is_unchecked_ = false;  // it may hold changes of such a chain
     // The member has other changes than the store at this revision; zero: not known to.
     HistoryPosition differs_at_;

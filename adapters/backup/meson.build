@@ -8,6 +8,7 @@ adapters_backup = static_library('adapters_backup',
 # What reads from a running etcd; programs that only read a store do without it.
 adapters_backup_run = static_library('adapters_backup_run',
   'continuous_backup.cpp', 'drill.cpp', 'run_reporter.cpp', 'member.cpp', 'prune.cpp', 'default_retention.cpp',
+  'unchecked_start.cpp',
   include_directories: root,
   link_with: [adapters_backup, adapters_metrics, adapters_process, core_engine],
   dependencies: [light, json, threads], override_options: together)

@@ -35,6 +35,7 @@ class Spool {
     // To write pieces to. Unavailable: a limit is reached.
     Result<std::unique_ptr<store::ObjectStore>> open() const;
     std::uint64_t size() const;  // on the disk, in bytes
+    std::filesystem::path directory() const { return position_.parent_path(); }
 
     struct Sent {
         std::uint64_t size = 0;       // in bytes

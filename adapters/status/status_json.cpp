@@ -341,6 +341,8 @@ struct JsonFields<agent::BackupEvidence> {
         field("snapshot", x.state.snapshot);
         field("revision", x.state.revision);
         field("newest_snapshot", x.state.newest_snapshot);
+        field("left_snapshot", x.state.left_snapshot);
+        field("left_revision", x.state.left_revision);
         field("lag_us", x.lag);
     }
 };

@@ -28,6 +28,13 @@ bool is_of_other_history(const StoredBackup& one, const StoredBackup& present) {
            one.behind != present.behind;
 }
 
+// When this backup first had that state or a later one; nullopt: it has none in that epoch.
+std::optional<Instant> saved_at(const StoredBackup& one, HistoryPosition state) {
+    if (one.owner.epoch != state.epoch || one.reach() < state.revision) return std::nullopt;
+    if (one.first >= state.revision) return one.taken_at;
+    return std::ranges::lower_bound(one.changes, state.revision, {}, &SavedChanges::until)->at;
+}
+
 // The backups that one writer made of one timeline. A copy of a cluster's directory shares the
 // timeline and has another name; a forger has another key.
 struct Branch {
@@ -470,13 +477,25 @@ std::vector<std::size_t> backups_to_accept(Store store, const std::string& snaps
 
 HistoryPosition later_state_of(Store store, const BackupOwner& owner, Revision snapshot,
                                HistoryPosition differs_at) {
-    if (differs_at != HistoryPosition{} && differs_at.epoch == owner.epoch)
-        snapshot = std::min(snapshot, Revision{differs_at.revision.value - 1});
+    const bool differs = differs_at != HistoryPosition{} && differs_at.epoch == owner.epoch;
+    if (differs) snapshot = std::min(snapshot, Revision{differs_at.revision.value - 1});
+    const auto is_own = [&](const StoredBackup& one) {
+        return one.owner.lineage == owner.lineage && one.owner.signer == owner.signer &&
+               (one.owner.name == owner.name || owner.epoch == Epoch{}) && !one.loss_is_accepted;
+    };
+    // A spool that went back too has continued an older snapshot with the present history.
+    const auto is_of_present_history = [&](const StoredBackup& one) {
+        const auto at = differs ? saved_at(one, differs_at) : std::nullopt;
+        return at && one.first < differs_at.revision &&
+               std::ranges::any_of(store, [&](const StoredBackup& other) {
+                   const auto before = is_own(other) ? saved_at(other, differs_at) : std::nullopt;
+                   return before && other.first >= one.first && *before + dating_error_max < *at;
+               });
+    };
     HistoryPosition latest;
     for (const StoredBackup& one : store)
-        if (one.owner.lineage == owner.lineage && one.owner.signer == owner.signer &&
-            (one.owner.name == owner.name || owner.epoch == Epoch{}) && !one.loss_is_accepted)
-            latest = std::max(latest, one.position());
+        if (is_own(one) && one.position() > latest && !is_of_present_history(one))
+            latest = one.position();
     return latest > HistoryPosition{owner.epoch, snapshot} ? latest : HistoryPosition{};
 }
 

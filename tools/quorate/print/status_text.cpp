@@ -69,6 +69,8 @@ std::string service_summary(const agent::ClusterStatus& status) {
 
 std::string risk_summary(const agent::ClusterStatus& status) {
     std::string text;
+    if (std::ranges::count(status.problems, Topic::loss, &Finding::topic) > 0)
+        text += "; it has lost acknowledged writes";
     if (truth_of(HealthClaim::starts_again, status) == Truth::fails) text += "; a restart may fail";
     if (truth_of(HealthClaim::heals, status) == Truth::fails) text += "; a repair may fail";
     return text;
@@ -94,11 +96,10 @@ std::string backup_summary(const agent::ClusterStatus& status) {
     const bool fails = truth_of(HealthClaim::restorable, status) == Truth::fails;
     if (!age)
         return fails ? "; the backup cannot be read back" : "; no replica has read the backup back";
-    const auto offers_restore = [](const quorate::Finding& one) {
-        return one.topic == Topic::risk && one.next_step.is(ActionKind::plan_restore);
+    const auto is_in_backup = [](const quorate::Finding& one) {
+        return one.topic == Topic::loss && !one.replica;
     };
-    if (std::ranges::any_of(status.problems, offers_restore))
-        return "; it has lost writes that the backup has";
+    if (std::ranges::any_of(status.problems, is_in_backup)) return "";
     const bool is_refuted = !needs_attention(backup.health) && fails;
     return "; backed up " + kubectl::age_text(*age) + " ago" +
            (is_failing   ? ", but failing now"

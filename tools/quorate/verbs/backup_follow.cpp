@@ -188,8 +188,13 @@ Result<void> follow(BackupFollowArguments arguments) {
     // If an earlier run had it, its disk or the like is only away now.
     if (const auto opened = store::open_store(arguments.store);
         !opened &&
-        (arguments.spool.empty() || !backup::Spool(arguments.spool).noted_for(arguments.store)))
+        (arguments.spool.empty() || !backup::Spool(arguments.spool).noted_for(arguments.store))) {
+        if (has_cluster && !arguments.spool.empty())
+            if (const auto member = target->member(MemberChoice::any))
+                if (const auto start = backup::start_of(*member))
+                    backup::note_unchecked_start(arguments.spool, *start);
         return refuse(text_of(opened.error()));
+    }
     report.refuse("");
 
     if (has_cluster) QUORATE_TRY(target->check_running());
