@@ -19,7 +19,7 @@ sim_lib = static_library('sim',
   'world/versions.cpp', 'xv/model.cpp', 'xv/scenario.cpp', 'xv/stage.cpp', 'xv/tokens.cpp',
   'migration/kine_table.cpp', 'migration/life.cpp', 'backup/life.cpp', 'lock_out/life.cpp',
   'oracles/operations.cpp', 'world/operations.cpp', 'oracles/agreement.cpp', 'world/servers.cpp', 'world/owner.cpp', 'world/owner_pods.cpp',
-  'oracles/excuses.cpp', 'kubeadm/life.cpp',
+  'oracles/excuses.cpp', 'oracles/lost_writes.cpp', 'kubeadm/life.cpp',
   include_directories: root, link_with: [sim_apart, sim_enumerate, core_engine, core_consensus],
   override_options: in_eights, dependencies: optimized)
 

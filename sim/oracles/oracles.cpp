@@ -342,6 +342,7 @@ void Oracles::decided(std::uint8_t agent, const State& after, const Decision& de
         report("CORE", name(agent) + ": " + after.facts.halted_because);
     for (Violation& one : violations(after, decision, findings_.counts.core))
         report(one.id.c_str(), "the core's own check failed on " + name(agent) + ": " + one.what);
+    check_lost_writes(agent, after.facts, decision);
 }
 
 void Oracles::released(std::uint8_t agent, CommandId command, CommandId committed) {
@@ -449,6 +450,7 @@ void Oracles::finish() {
     if (const auto leader = world_.cluster.able_leader()) check_content(*leader);
     for (Volume& volume : world_.volumes)
         refold(volume.journal, 0);
+    check_lost_writes_in_backup();
 }
 
 }  // namespace quorate::sim

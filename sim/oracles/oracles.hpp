@@ -159,6 +159,9 @@ class Oracles : private PartOfWorld {
     void check_restraint(std::uint8_t agent, const Command& command);
     void stamping(std::uint8_t o, const StampVolume& stamp);
     void setting_aside(std::uint8_t o);
+    void check_lost_writes(std::uint8_t o, const Facts& facts, const Decision& decision);
+    void check_name_of_folder(std::uint8_t o, const Facts& facts, const std::string& reason);
+    void check_lost_writes_in_backup();
     void taken_for_damaged(std::uint8_t o);
     bool holds_a_term_led_twice(std::uint8_t o) const;
     void writing(std::uint8_t agent, const WriteRecord& write);

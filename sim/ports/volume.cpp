@@ -135,9 +135,11 @@ bool set_aside(Volume& volume, const std::string& reason, InUse in_use) {
 
 std::vector<FormerFolder> former_folders(const Volume& volume, Bytes disk_free) {
     std::vector<FormerFolder> folders;
-    for (std::size_t i = volume.set_aside.size(); i > volume.deleted; --i)
-        folders.push_back({std::to_string(i) + "-" + volume.set_aside[i - 1],
-                           FormerDataKind::set_aside, Span{}, Bytes{1 << 30}, disk_free});
+    for (std::size_t i = volume.set_aside.size(); i > 0; --i) {
+        const std::string path = std::to_string(i) + "-" + volume.set_aside[i - 1];
+        if (std::ranges::count(volume.deleted, path) == 0)
+            folders.push_back({path, FormerDataKind::set_aside, Span{}, Bytes{1 << 30}, disk_free});
+    }
     return folders;
 }
 

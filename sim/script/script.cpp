@@ -33,6 +33,7 @@
 //   expect adopted N                    so many members, and no more, are adopted after a minute
 //   expect survivor N                   a parked agent names it
 //   expect set-aside N REASON           the volume holds data set aside for that reason
+//   expect loss-in-backup               the backup shows writes that the cluster has lost
 //   expect nothing set-aside
 //   expect epoch N · expect voters N · expect no leader · expect writes
 //   expect release N A.B.C              this release serves there
@@ -284,7 +285,7 @@ class Runner {
     std::string deleted(std::uint64_t folders) const {
         std::uint64_t all = 0;
         for (const Volume& volume : world_->volumes)
-            all += volume.deleted;
+            all += volume.deleted.size();
         return all == folders ? "" : std::to_string(all) + " folders were deleted";
     }
 
@@ -406,6 +407,7 @@ class Runner {
         if (what == "survivor")
             return parked_within(seconds(30), "best survivor is replica " + value);
         if (what == "set-aside") return set_aside(words);
+        if (what == "loss-in-backup") return loss_in_backup();
         if (what == "nothing") return nothing_set_aside();
         if (what == "no") return world_->cluster.able_leader() ? "a member leads" : "";
         if (what == "writes") return writes();
@@ -473,6 +475,12 @@ class Runner {
         for (const std::string& reason : reasons)
             had += " " + reason;
         return "this replica set aside:" + (had.empty() ? " nothing" : had);
+    }
+
+    std::string loss_in_backup() const {
+        const std::vector<StoredBackup>& store = world_->backups.all();
+        const bool is_shown = !store.empty() && left_history(store, store.back().owner);
+        return is_shown ? "" : "the backup shows no loss";
     }
 
     std::string nothing_set_aside() const {

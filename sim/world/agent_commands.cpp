@@ -500,7 +500,8 @@ struct Agent::Execute {
         if (agent.medium_fails()) return refuse(Refusal::disk, "cannot rename: Input/output error");
         if (agent.now() >= waiting.command.deadline) return refuse(Refusal::disk, "it is too late");
         const auto folders = former_folders(volume(), {});
-        if (!folders.empty() && folders.back().path == body.path) ++volume().deleted;
+        if (std::ranges::count(folders, body.path, &FormerFolder::path) > 0)
+            volume().deleted.push_back(body.path);
         done();
     }
     void operator()(const RepairMembers& body) const {

@@ -22,6 +22,7 @@ class Backups {
     Revision witnessed(const BackupOwner& cluster) const {
         return witnessed_revision(all_, cluster);
     }
+    const std::vector<StoredBackup>& all() const { return all_; }
 
     bool is_away = false;
 

@@ -151,7 +151,7 @@ struct Volume {
     std::optional<VolumeIdentity> identity_before;  // the one before the last stamp
     std::optional<EtcdData> data;
     std::vector<std::string> set_aside;  // the reasons, oldest first
-    std::size_t deleted = 0;             // so many of the oldest of them are gone
+    std::vector<std::string> deleted;    // the paths of those that are gone
     Journal journal;
     std::optional<StagedRestore> staged;
     std::optional<consensus::Acceptor> acceptor;  // only without a host
