@@ -58,6 +58,22 @@ class SetAsideTest : public testing::Test {
     Volume volume_{place_ / "replica-0"};
 };
 
+TEST_F(SetAsideTest, LostWritesArePurgedOnlyAfterTheLossIsAccepted) {
+    make_data(volume_);
+    const fs::path lost = set_aside(volume_, {.reason = "other-history", .at = evening}).value();
+    EXPECT_FALSE(purge(volume_, {lost}));
+    const auto accepted = accept_loss(volume_, lost, evening + hours(24));
+    EXPECT_THAT(names_of(kept_data(volume_)), ElementsAre("20261122T074657Z-accepted-loss"));
+    EXPECT_TRUE(purge(volume_, {accepted.value()}));
+}
+
+TEST_F(SetAsideTest, NothingButALossIsAccepted) {
+    const fs::path other = volume_.root / "set-aside" / set_aside_at(evening);
+    fs::create_directory(place_ / "other-history");
+    EXPECT_FALSE(accept_loss(volume_, other, evening));
+    EXPECT_FALSE(accept_loss(volume_, place_ / "other-history", evening));
+}
+
 TEST_F(SetAsideTest, NameSaysWhenAndWhy) {
     make_data(volume_);
     const auto path = set_aside(volume_, {.reason = "wal-damaged", .at = evening});

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "adapters/backup/spool.hpp"
+#include "adapters/clock/clock.hpp"
 #include "adapters/object_store/object_store.hpp"
 #include "adapters/revisions/content.hpp"
 #include "core/rules/backup/choice.hpp"
@@ -24,9 +25,16 @@ struct WentBack : testing::TestWithParam<int> {
     static constexpr int lost_writes = 10;
 
     test::Process follow() {
-        return test::Process({test::quorate_binary(), "backup", "follow", place, "--endpoint",
-                              cluster.at(0).endpoint().client_url, "--spool", spool},
-                             log);
+        std::vector<std::string> words{test::quorate_binary(),
+                                       "backup",
+                                       "follow",
+                                       place,
+                                       "--endpoint",
+                                       cluster.at(0).endpoint().client_url,
+                                       "--spool",
+                                       spool};
+        if (!recipient.empty()) words.insert(words.end(), {"--encrypt-to", recipient});
+        return test::Process(words, log);
     }
     void put(const std::string& key) {
         last = etcd::test::must(cluster.at(0).client().put(key, "value", etcd::test::patience));
@@ -47,13 +55,39 @@ struct WentBack : testing::TestWithParam<int> {
     }
     void back_up() {
         const test::Process backup = follow();
-        await([&] { return is_spooled() && stored().front().reach() == last; });
+        await([&] { return is_spooled() && stored().back().reach() == last; });
     }
     static void replace(const fs::path& directory, const fs::path& with) {
         fs::remove_all(directory);
         fs::copy(with, directory, fs::copy_options::recursive);
     }
+    // Returns the last revision that is lost.
+    Revision go_back_while_the_store_is_away() {
+        auto& member = cluster.at(0);
+        const fs::path data = cluster.dir() / member.name();
+        fs::create_directory(place);
+        put("shared");
+        back_up();
+        member.kill();
+        replace(dir / "earlier-data", data);
+        replace(dir / "earlier-spool", spool);
+        const Revision shared = last;
+        start_etcd();
+        for (int i = 0; i < lost_writes; ++i)
+            put("lost" + std::to_string(i));
+        back_up();
+        const Revision lost = std::exchange(last, shared);
 
+        member.kill();
+        replace(data, dir / "earlier-data");
+        replace(spool, dir / "earlier-spool");
+        start_etcd();
+        fs::rename(place, dir / "away");
+        fs::remove(log);
+        return lost;
+    }
+
+    std::string recipient;  // empty: the backup is not encrypted
     test::TempDir dir;
     const fs::path place = dir / "store", spool = dir / "spool", log = dir / "follow.log";
     etcd::test::Cluster cluster{{}};
@@ -62,27 +96,7 @@ struct WentBack : testing::TestWithParam<int> {
 INSTANTIATE_TEST_SUITE_P(AndTookWrites, WentBack, testing::Values(0, 4, 15));
 
 TEST_P(WentBack, LeavesTheLostWritesInTheStoreAndMarksThem) {
-    auto& member = cluster.at(0);
-    const fs::path data = cluster.dir() / member.name();
-    fs::create_directory(place);
-    put("shared");
-    back_up();
-    member.kill();
-    replace(dir / "earlier-data", data);
-    replace(dir / "earlier-spool", spool);
-    const Revision shared = last;
-    start_etcd();
-    for (int i = 0; i < lost_writes; ++i)
-        put("lost" + std::to_string(i));
-    back_up();
-    const Revision lost = std::exchange(last, shared);
-
-    member.kill();
-    replace(data, dir / "earlier-data");
-    replace(spool, dir / "earlier-spool");
-    start_etcd();
-    fs::rename(place, dir / "away");
-    fs::remove(log);
+    const Revision lost = go_back_while_the_store_is_away();
     const test::Process backup = follow();
     for (int i = 0; i < GetParam(); ++i)
         put("shared");
@@ -98,6 +112,32 @@ TEST_P(WentBack, LeavesTheLostWritesInTheStoreAndMarksThem) {
     listed.snapshots.resize(1);
     ASSERT_TRUE(fetch_point(*objects, *find_point(*objects, listed, {}, {}), dir / "lost.db", {}));
     EXPECT_EQ(revisions::read_content(dir / "lost.db")->keys, 1U + lost_writes);
+}
+
+using EncryptedWentBack = WentBack;
+INSTANTIATE_TEST_SUITE_P(AndPassedTheBackup, EncryptedWentBack, testing::Values(15));
+
+TEST_P(EncryptedWentBack, MarksTheLostWritesUntilTheLossIsAccepted) {
+    ASSERT_EQ(test::run({"age-keygen", "-o", dir / "key"}).status, 0);
+    recipient = test::run({"age-keygen", "-y", dir / "key"}).out;
+    recipient.pop_back();
+    const Revision lost = go_back_while_the_store_is_away();
+    // Only the dates show this rollback, and they prove nothing within ten seconds.
+    const Instant end =
+        stored_backups(*list_snapshots(**store::open_store(dir / "away"))).back().last_change();
+    await([&] { return clock::wall() > end + seconds(10); });
+    const test::Process backup = follow();
+    await([&] { return test::text_of(log).find(place) != std::string::npos; });
+    for (int i = 0; i < GetParam(); ++i)
+        put("shared");
+    fs::rename(dir / "away", place);
+
+    const auto left = [&] { return left_history(stored(), stored().front().owner); };
+    await([&] { return left().has_value(); });
+    const StoredBackup last_lost = stored().at(left().value());
+    EXPECT_EQ(last_lost.reach(), lost);
+    ASSERT_TRUE(accept_loss_in(**store::open_store(place), last_lost.snapshot));
+    EXPECT_EQ(left(), std::nullopt);
 }
 
 }  // namespace

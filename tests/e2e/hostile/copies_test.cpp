@@ -73,8 +73,8 @@ struct Copies : Lifecycle {
         }
         return last;
     }
-    // Returns the command with which the status offers the lost writes.
-    std::vector<std::string> start_while_the_store_is_away() {
+    // Returns the snapshot with the lost writes, as the status names it.
+    std::string start_while_the_store_is_away() {
         go_back_behind_the_backup(20);
         fs::rename(store, store + "-away");
         cluster().start();
@@ -88,7 +88,7 @@ struct Copies : Lifecycle {
                     problem["command"].get_to(printed);
             return !printed.empty();
         });
-        return printed;
+        return printed.at(3);
     }
     void restore_the_backup(std::vector<std::string> words = {}) {
         words.insert(words.begin(), {"restore", "plan", store, "--output", "json"});
@@ -149,22 +149,31 @@ TEST_F(Copies, ThatAreBehindTheBackupDoNotStart) {
 }
 
 TEST_F(Copies, ThatStartedWhileTheStoreWasAwayAreOfferedItsWrites) {
-    const std::vector<std::string> printed = start_while_the_store_is_away();
-    restore_the_backup(
-        {std::ranges::find(printed, "--snapshot"), std::ranges::find(printed, "--dir")});
+    const std::string left = start_while_the_store_is_away();
+    const std::string shown = cluster().command({"set-aside", "loss", left}).out;
+    EXPECT_NE(shown.find("create     later\n"), shown.npos) << shown;
+    const std::size_t revision = shown.find("--snapshot " + left + " --revision ");
+    ASSERT_NE(revision, shown.npos) << shown;
+    const std::string last = shown.substr(shown.find("--revision ", revision) + 11);
+    restore_the_backup({"--snapshot", left, "--revision", last.substr(0, last.find(' '))});
     EXPECT_EQ(cluster().command({"wait"}).status, 0);
 }
 
 TEST_F(Copies, ThatHavePassedTheBackupAreHealthyOnlyOnceItsWritesAreGivenUp) {
-    const std::vector<std::string> printed = start_while_the_store_is_away();
+    const std::string left = start_while_the_store_is_away();
     Revision last;
     for (int i = 0; i < 40; ++i)
         last = cluster().put("since", "value");
     await_backup_of(std::to_string(last.value));
     EXPECT_FALSE(cluster().command({"status"}).out.starts_with("healthy"));
-    const std::string left = *std::next(std::ranges::find(printed, "--snapshot"));
-    ASSERT_EQ(run({"sh", "-c", "mv " + store + "/" + left + ".* " + copies.path().string()}).status,
+    ASSERT_EQ(cluster().command({"backup", "prune", store, "--keep", "last=1", "--force"}).status,
               0);
+    EXPECT_EQ(cluster().command({"set-aside", "loss", left, "--restore"}).status, 0);
+    EXPECT_EQ(
+        std::get<std::vector<std::string>>(cluster().serving_client()->keys("later", seconds(30)))
+            .size(),
+        1U);
+    ASSERT_EQ(cluster().command({"set-aside", "loss", left, "--accept"}).status, 0);
     EXPECT_EQ(cluster().command({"wait"}).status, 0);
 }
 

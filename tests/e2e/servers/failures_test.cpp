@@ -364,31 +364,68 @@ TEST_F(LongFailingServers, ReplaceTheMemberOfADiskThatWentBack) {
 }
 
 // The copies are of the present start and the marks are old, so only a could show the rollback.
-TEST_F(LongFailingServers, FindTheVoterWithAnotherHistory) {
+TEST_F(FailingServers, ThatWentBackShowTheLostWritesUntilTheLossIsAccepted) {
     form(3, {"--set", "high_water_period=1h", "--set", "unresponsive_after=1h"});
-    const std::string old_id = member_id(at('b'), "a");
     writer().stop();
+    const std::string old_id = member_id(at('b'), "a");
+    const auto client = [&](char name) { return at(name).client(dir() / "pki"); };
+    const auto put = [&](char name, const std::string& key, const std::string& value) {
+        await("a write", [&] {
+            return std::holds_alternative<Revision>(client(name)->put(key, value, seconds(30)));
+        });
+    };
+    for (const char* key : {"changed", "deleted-since"})
+        put('a', key, "old");
     for (const char name : {'b', 'c'})
         copy_disk(at(name).dir(), copy_of(name));
     for (int i = 0; i < 50; ++i)
-        static_cast<void>(at('a').client(dir() / "pki")->put("lost", "", seconds(30)));
-    const MemberStatus lost = at('a').client(dir() / "pki")->status(seconds(30));
+        put('a', "lost-" + std::to_string(i), "");
+    for (const char* key : {"changed", "in-both"})
+        put('a', key, "lost");
+    const MemberStatus lost = client('a')->status(seconds(30));
     power_off("abc");
     for (const char name : {'b', 'c'})
         copy_disk(copy_of(name), at(name).dir());
     start("bc");
-    const auto client = at('b').client(dir() / "pki");
+    put('b', "in-both", "later");
     await("a longer log than the lost one", [&] {
-        static_cast<void>(client->put("later", "", seconds(30)));
-        return client->status(seconds(30)).index > lost.index;
+        put('b', "later", "");
+        return client('b')->status(seconds(30)).index > lost.index;
     });
+    static_cast<void>(client('b')->erase("deleted-since", seconds(30)));
     start("a");
-    await("data that is set aside", [&] {
-        return at('a').quorate({"set-aside", "list"}).out.find("other-history") !=
-               std::string::npos;
+    std::string name;
+    await("the loss", [&] {
+        for (const auto& problem : status(at('b')).value("problems", nlohmann::json::array()))
+            if (problem["topic"] == "loss") name = problem["command"][3];
+        return !name.empty();
     });
     await_steady("abc");
     EXPECT_NE(member_id(at('b'), "a"), old_id);
+    // Runs the command with which this line of a text ends.
+    const auto run_printed = [&](const std::string& text, const std::string& line) {
+        const std::size_t begin = text.find(": quorate ", text.find(line));
+        if (begin == text.npos) throw std::runtime_error("no line \"" + line + "\" in " + text);
+        const std::string words = text.substr(begin + 9, text.find('\n', begin) - begin - 9);
+        const Ran ran = at('b').run_here({"sh", "-c", quorate_binary() + words});
+        EXPECT_EQ(ran.status, 0) << ran.err;
+        return ran.out;
+    };
+    const std::string said = at('b').quorate({"status"}).out;
+    EXPECT_FALSE(said.starts_with("healthy")) << said;
+    EXPECT_NE(at('b').quorate({"check"}).out.find("loss: "), std::string::npos);
+    EXPECT_NE(at('b').quorate({"set-aside", "purge", name, "--force"}).status, 0);
+    at('b').must({"set-aside", "purge", "--older-than", "0s"});
+
+    const std::string shown = run_printed(said, "see the missing keys");
+    for (const char* line : {"create     lost-49\n", "overwrite  changed\n", "keep       in-both "})
+        EXPECT_NE(shown.find(line), shown.npos) << shown;
+    EXPECT_EQ(shown.find("deleted-since"), shown.npos) << shown;
+    run_printed(shown, "To take them back");
+    EXPECT_EQ(std::get<std::vector<std::string>>(client('c')->keys("lost-", seconds(30))).size(),
+              50U);
+    run_printed(said, "accept the loss");
+    EXPECT_EQ(at('b').quorate({"wait"}).status, 0);
 }
 
 TEST_F(LongFailingServers, GetNoAdviceToGiveUpServersWithANewerCa) {

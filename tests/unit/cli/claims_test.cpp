@@ -196,6 +196,44 @@ TEST_F(Claims, OfOneAgentNeedOnlyItsOwnEvidence) {
     EXPECT_EQ(risks_in(own_claims(agents[0])).size(), 1U);
 }
 
+struct Losses : Claims {
+    void set_aside(const std::string& reason) {
+        agents[2].self.agent->set_aside.kept.push_back(
+            {"/data/set-aside/20261121T074657Z-" + reason, reason});
+    }
+    void find_in_backup() {
+        back_up();
+        for (const std::size_t reader : {0U, 2U}) {
+            agents[reader].evidence.backup->state.left_snapshot = "a";
+            refute(reader, Check::backup_read);
+        }
+    }
+};
+
+TEST_F(Losses, InAFolderAreAProblemWithBothStepsAlsoInPods) {
+    set_aside("other-history");
+    prompt = agent::prompt_of_kubectl("db", " --namespace prod");
+    const std::string verb =
+        ": kubectl quorate set-aside loss 20261121T074657Z-other-history db --namespace prod";
+    EXPECT_FALSE(is_healthy(status()));
+    EXPECT_THAT(text(), HasSubstr("accept the loss" + verb + " --accept --replica 2\n"));
+    EXPECT_THAT(text(), HasSubstr("take them back" + verb + " --replica 2\n"));
+    EXPECT_EQ(checkup::judge(status()).findings.at(0).check, "loss");
+}
+
+TEST_F(Losses, ThatAreAcceptedAreNoProblem) {
+    set_aside("accepted-loss");
+    EXPECT_TRUE(is_healthy(status()));
+}
+
+TEST_F(Losses, InTheBackupAreOneProblemForAllReaders) {
+    find_in_backup();
+    const std::vector<Finding> problems = status().problems;
+    ASSERT_EQ(problems.size(), 1U);
+    EXPECT_EQ(problems.front().topic, Topic::loss);
+    EXPECT_THAT(text(), HasSubstr("quorate set-aside loss a --accept\n"));
+}
+
 struct ClaimsInPods : Claims {
     void place(const std::vector<std::string>& nodes) {
         prompt = agent::prompt_of_kubectl("db", " --namespace prod");

@@ -71,6 +71,56 @@ TEST(History, WithoutAQuorumTheDataStaysAndThePlanSaysThatWritesMayBeLost) {
     EXPECT_TRUE(plan_recovery(with_survivor(state.facts))->may_lose);
 }
 
+std::string folder_for(const State& state) {
+    const auto turn = turn_replica(state);
+    return turn ? answer(turn) + " " + command_of<SetAsideData>(turn).reason : "none";
+}
+State removed_meanwhile() {
+    State state = examined();
+    own(state) = ReplicaEntry{};
+    own(state).claim = VolumeClaim::expelled;
+    return state;
+}
+
+TEST(History, LostWritesNameTheFolderWhateverRuleSetsThemAside) {
+    EXPECT_EQ("X17 other-history", folder_for(after(removed_meanwhile(), leader_at(4, 549))));
+    State state = after(examined(), leader_at(4, 549));
+    state.facts.disk->identity->nonce.value += 1;
+    EXPECT_EQ("X25 other-history", folder_for(state));
+}
+
+TEST(History, TheUncommittedTailOfARemovedMemberIsNoLoss) {
+    const State state = after(removed_meanwhile(), leader_at(4, 551));
+    EXPECT_EQ("X17 not-a-member", folder_for(after(state, first_served_at(4, 551))));
+}
+
+TEST(History, DataStaysUntilTheAgentOfALaterTermHasReportedOrHadTimeTo) {
+    State state = after(removed_meanwhile(), leader_at(4, 900));
+    state.facts.peers = {};
+    state.facts.settings.policy.peers_wait = seconds(3);
+    state.facts.started_at = state.now;
+    EXPECT_EQ("none", folder_for(state));
+    EXPECT_EQ("X17 other-history", folder_for(after(state, first_served_at(4, 510))));
+    state.facts.started_at = state.facts.started_at - seconds(3);
+    EXPECT_EQ("X17 not-a-member", folder_for(state));
+}
+
+TEST(History, WhatARestoreOrARebuildLeftBehindIsAcceptedAlready) {
+    State state = after(examined(), leader_at(4, 549));
+    ++state.facts.record->epoch.value;
+    EXPECT_FALSE(has_lost_writes(state.facts));
+}
+
+TEST(History, AnEpochThatTheRecordHasLostIsALossUnlessItNeverBegan) {
+    State state = examined();
+    VolumeIdentity& identity = *state.facts.disk->identity;
+    identity.record = state.facts.record;
+    ++identity.epoch.value;
+    EXPECT_FALSE(has_lost_writes(state.facts));
+    identity.record->epoch = identity.epoch;
+    EXPECT_TRUE(has_lost_writes(state.facts));
+}
+
 // What replica 1 is taken to remember of replica 0, after a false report and the next probe.
 LogIndex remembered_after_a_probe(State state) {
     PeerReported lie = first_served_at(3, 1);

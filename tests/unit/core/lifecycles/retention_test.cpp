@@ -37,6 +37,19 @@ TEST(Retention, YoungDataGoesOnlyBeyondFourGiB) {
     EXPECT_EQ("none", deletion(with_folders(4, young)));
 }
 
+TEST(Retention, LostWritesStayHoweverOldTheyAreAndHoweverFullTheDiskIs) {
+    State state = with_folders(3, old);
+    FormerFolder& oldest = state.facts.former_data.back();
+    oldest.disk_free = {};
+    for (const char* name :
+         {"20261121T074657Z-other-history", "20261121T074657Z-other-history-2"}) {
+        oldest.path = std::string("/data/set-aside/") + name;
+        EXPECT_EQ("none", deletion(state));
+    }
+    oldest.path = "/other-history/20261121T074657Z-accepted-loss";
+    EXPECT_EQ("F02 " + oldest.path, deletion(state));
+}
+
 TEST(Retention, ThreeCopiesFromBeforeAnUpgradeStay) {
     EXPECT_EQ("F01 3", deletion(with_folders(4, copy)));
     EXPECT_EQ("none", deletion(with_folders(3, copy)));

@@ -245,6 +245,49 @@ TEST_F(BackupChoice, TakesAnOvertakenSnapshotOfALaggingMemberForNoLoss) {
     EXPECT_EQ(left_history(store, prod), std::nullopt);
 }
 
+TEST_F(BackupChoice, TakesNoSnapshotForLaggingThatIsFarLaterOrHasPassedTheLeftHistory) {
+    add("before", prod, 1, 26);
+    add("rolled-back", prod, 25, 25, days_ago(8)).behind = {prod.epoch, Revision{26}};
+    add("next", prod, 40, 50, days_ago(7));
+    EXPECT_EQ(left_history(store, prod), 0U);
+    store[1].taken_at = days_ago(9);
+    store[1].first = Revision{30};
+    EXPECT_EQ(left_history(store, prod), 0U);
+}
+
+TEST_F(BackupChoice, FindsASecondLossAfterTheFirstWasAccepted) {
+    add("shared", prod, 1, 8, days_ago(9));
+    add("lost", prod, 8, 20, days_ago(8));
+    add("last", prod, 20, 26, days_ago(7));
+    add("rolled-back", prod, 10, 15, days_ago(6)).behind = {prod.epoch, Revision{26}};
+    EXPECT_EQ(backups_to_accept(store, "shared"), std::vector<std::size_t>{});
+    ASSERT_EQ(backups_to_accept(store, "last"), (std::vector<std::size_t>{1, 2}));
+    store[1].loss_is_accepted = store[2].loss_is_accepted = true;
+    EXPECT_EQ(left_history(store, prod), std::nullopt);
+    EXPECT_EQ(later_state_of(store, prod, Revision{15}), HistoryPosition{});
+    const HistoryPosition behind = later_state_of(store, prod, Revision{12});
+    add("again", prod, 12, 13, days_ago(5)).behind = behind;
+    EXPECT_EQ(left_history(store, prod), 3U);
+}
+
+TEST_F(BackupChoice, SeesByTheDatesAloneThatAClusterWasBehindIt) {
+    const Instant end = add("before", prod, 1, 26).last_change();
+    EXPECT_TRUE(was_behind_backup(store, prod, {Revision{25}, end + minutes(1)}));
+    EXPECT_FALSE(was_behind_backup(store, prod, {Revision{26}, end + minutes(1)}));
+    EXPECT_FALSE(was_behind_backup(store, prod, {Revision{25}, end + seconds(5)}))
+        << "the writer before this one may have read on for a moment";
+    add("rolled-back", prod, 10, 10, end + minutes(1)).behind = {prod.epoch, Revision{26}};
+    EXPECT_FALSE(was_behind_backup(store, prod, {Revision{10}, end + minutes(1)}))
+        << "that loss is known";
+}
+
+TEST_F(BackupChoice, TakesNoChangesOfThePresentHistoryForTheEndOfTheLeftOne) {
+    add("resumed", prod, 1, 2, days_ago(9)).changes.push_back({Revision{22}, days_ago(7)});
+    add("left", prod, 2, 15, days_ago(8));
+    EXPECT_EQ(later_state_of(store, prod, Revision{22}, {prod.epoch, Revision{3}}).revision,
+              Revision{15});
+}
+
 TEST_F(BackupChoice, SearchesTheTimelinesBeforeARestoreToTheirEnds) {
     add("a", prod, 1, 26, days_ago(9));
     add("restored", prod_restored, 1000, 1005, days_ago(2)).ancestry = fork(prod, 10, 26);
@@ -315,6 +358,18 @@ TEST_F(BackupRetention, CountsNoSnapshotThatIsDatedInTheFuture) {
     add("second", prod, 9, 9);
     add("third", prod, 14, 14);
     EXPECT_EQ(deleted({.last = 1}), Names{"second"});
+}
+
+TEST_F(BackupRetention, KeepsLostWritesAndTheirEvidenceUntilTheLossIsAccepted) {
+    add("earlier", prod, 1, 20, days_ago(9));
+    add("last", prod, 20, 26, days_ago(8));
+    add("rolled-back", prod, 10, 40, days_ago(7)).behind = {prod.epoch, Revision{26}};
+    add("passed", prod, 40, 50, days_ago(6));
+    add("next", prod, 50, 60, days_ago(5));
+    EXPECT_EQ(deleted({.last = 1}), Names{"passed"});
+    EXPECT_EQ(deleted({.last = 1}, true), Names{"passed"});
+    store[1].loss_is_accepted = true;
+    EXPECT_EQ(deleted({.last = 1}), (Names{"earlier", "last", "rolled-back", "passed"}));
 }
 
 TEST_F(BackupRetention, KeepsTheNewestStateWhenTheClockRanAhead) {
