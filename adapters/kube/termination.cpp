@@ -3,14 +3,32 @@
 #include <algorithm>
 #include <utility>
 
+#include "adapters/base/base64.hpp"
+#include "adapters/base/files.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/json/field.hpp"
+#include "adapters/json/text.hpp"
 #include "adapters/kube/stuck_pods.hpp"
 
 namespace quorate::kube {
 namespace {
 
 constexpr Span termination_call_deadline = seconds(2);
+constexpr Span clock_skew_max = minutes(5);  // between a node and the API server
+
+// The kubelet renews no token of a pod that ends (kubernetes/kubernetes#116481), and an API server
+// need not extend tokens. Its refusal of an expired token says nothing about the account. The token
+// is a JWT, whose second part has the claims in base64url without padding.
+bool token_has_expired(const Access& access) {
+    const std::string token = read_file(access.token).value_or(std::nullopt).value_or("");
+    const std::size_t begin = token.find('.') + 1;
+    std::string claims = token.substr(begin, token.find('.', begin) - begin);
+    std::ranges::replace(claims, '-', '+');
+    std::ranges::replace(claims, '_', '/');
+    claims.append((4 - claims.size() % 4) % 4, '=');
+    const std::int64_t expiry = number_field(json_in(from_base64(claims).value_or("")), "/exp");
+    return expiry > 0 && expiry <= (clock::wall() + clock_skew_max).us / 1'000'000;
+}
 
 }  // namespace
 
@@ -22,6 +40,9 @@ Result<StopTerms> Termination::terms() {
     const Resource resource = statefulset_of(names_);
     const auto answer =
         QUORATE_TRY(client_->get(resource, Read::quorum, termination_call_deadline));
+    if (answer.status == 401 && token_has_expired(client_->access()))
+        return unavailable("has expired, and is not renewed while the pod ends",
+                           client_->access().token);
     if (answer.status == 401 || answer.status == 403)
         return without_rights(failure_of(answer, resource));
     if (!answer.ok() && answer.status != 404) return tl::unexpected(failure_of(answer, resource));
