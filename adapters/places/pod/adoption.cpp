@@ -11,12 +11,14 @@
 #include "adapters/base/environment.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/random.hpp"
+#include "adapters/base/scratch.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/disk/volume.hpp"
 #include "adapters/etcd/client.hpp"
 #include "adapters/etcd/url.hpp"
 #include "adapters/etcd/user_admin.hpp"
 #include "adapters/json/field.hpp"
+#include "adapters/kube/pod_paths.hpp"
 #include "core/base/limits.hpp"
 #include "core/rules/pod_adoption.hpp"
 
@@ -48,6 +50,32 @@ Result<void> retire_former_notes(const agent::AgentConfig& config) {
             QUORATE_TRY(move_durably(
                 note, config.paths.volume / (note.filename().string() + ".before-quorate")));
     return {};
+}
+
+// No etcd runs, so the files are consistent. The copy takes at most half of the free space, and
+// gets the name of set-aside data only when it is whole.
+Result<void> copy_before_adoption(const std::filesystem::path& volume) {
+    namespace fs = std::filesystem;
+    constexpr const char* reason = "before-adoption";
+    const fs::path all = volume / "set-aside";
+    const fs::path data = volume / "etcd" / "member";
+    const auto kept = QUORATE_TRY(kept_in(all));
+    if (!present(data) || std::ranges::count(kept, reason, &Kept::reason) > 0) return {};
+    const std::uint64_t size = QUORATE_TRY(allocated_below(data));
+    QUORATE_TRY(remove_tree(volume / reason));
+    QUORATE_TRY(check_room(volume, size * 2));
+    const Scratch copy(volume / reason);
+    QUORATE_TRY(make_directory(copy.path()));
+    std::error_code error;
+    fs::copy(data, copy / "member", fs::copy_options::recursive, error);
+    if (error) return failed("copy", error.value(), data);
+    for (fs::recursive_directory_iterator at(copy.path(), error), end; !error && at != end;
+         at.increment(error))
+        QUORATE_TRY(sync(at->path()));
+    if (error) return failed("read", error.value(), copy.path());
+    QUORATE_TRY(make_directory(all));
+    const std::string name = QUORATE_TRY(free_name(all, {}, reason, clock::wall()));
+    return move_durably(copy.path(), all / name);
 }
 
 Result<bool> pod_lacks_agent(const kube::Client& client, const Pod& pod, Ordinal replica) {
@@ -166,6 +194,14 @@ Result<std::optional<agent::OwnersEtcd>> owners_etcd() {
     return QUORATE_TRY(owners_etcd_in(whole_environment()));
 }
 
+void trust_peers_by_certificate(agent::AgentConfig& config) {
+    const std::filesystem::path certificate = config.adopted->option("peer-cert-file");
+    if (certificate.parent_path() != kube::pod_pki_dir) return;
+    // 3.6 accepts both names, 3.7 only the new one (docs/etcd-facts.md#flags).
+    const std::string dashes = config.etcd_version < Version{3, 6, 0} ? "--experimental-" : "--";
+    config.extra_arguments.push_back(dashes + "peer-skip-client-san-verification=true");
+}
+
 Result<void> use_owners_addresses(const agent::OwnersEtcd& etcd, const Pod& pod,
                                   agent::Network& network) {
     for (const bool is_peer : {false, true}) {
@@ -222,6 +258,10 @@ Result<void> adopt_member(const agent::AgentConfig& config, const kube::Client& 
             continue;
         }
         print(verdict.because);
+        // The first pod of an adoption keeps a copy. Its member is down, so it does not give up.
+        if (!is_adopting(facts.record) && !facts.disk.identity)
+            if (const auto copied = copy_before_adoption(config.paths.volume); !copied)
+                warn("the adoption goes on without a copy of the data: " + text_of(copied.error()));
         const auto written = store.swap({facts.record ? facts.record->revision : RecordRevision{},
                                          record_after_adoption(facts), Fence{}});
         if (written && !written->conflict) return retire_former_notes(config);

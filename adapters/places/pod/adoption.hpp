@@ -40,4 +40,9 @@ Result<void> adopt_member(const agent::AgentConfig& config, const kube::Client& 
 std::jthread enable_root_password(const agent::AgentConfig& config,
                                   std::shared_ptr<RecordStore> store, Warn warn);
 
+// The chart `etcd` gives the peers of a new cluster the agents' certificates. There a peer is known
+// by its certificate alone, because DNS has the address of a new pod only after a while. Called
+// once the release of etcd is known.
+void trust_peers_by_certificate(agent::AgentConfig& config);
+
 }  // namespace quorate::pod

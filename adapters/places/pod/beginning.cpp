@@ -5,6 +5,7 @@
 #include <cstdlib>
 #include <sstream>
 #include <thread>
+#include <tuple>
 #include <utility>
 
 #include "adapters/base/files.hpp"
@@ -13,6 +14,7 @@
 #include "adapters/places/pod/backup.hpp"
 #include "adapters/places/pod/backup_identity.hpp"
 #include "adapters/places/pod/identity.hpp"
+#include "adapters/places/pod/used_beginning.hpp"
 #include "adapters/places/pod/vcluster.hpp"
 #include "adapters/seed/consent.hpp"
 #include "adapters/seed/former_identity.hpp"
@@ -80,18 +82,6 @@ Result<void> check_is_chosen_in_values(const agent::RestoreSource& source) {
     return chosen;
 }
 
-// Waits for the API server: without the record nothing can be decided.
-bool await_answer(const Warn& warn, const std::function<Result<bool>()>& ask) {
-    for (std::string last_printed;;) {
-        const auto answer = ask();
-        if (answer) return *answer;
-        const std::string line = text_of(answer.error());
-        if (line != last_printed) warn(line + "; retrying");
-        last_printed = line;
-        std::this_thread::sleep_for(look_again);  // no event says that the API server is back
-    }
-}
-
 // A replica with data must start without the API server.
 bool volume_is_empty(const agent::AgentConfig& agent) {
     const auto report = disk::examine({agent.paths.volume});
@@ -131,7 +121,63 @@ Result<void> check_empty_beginning(const std::function<bool()>& is_new) {
         std::nullopt, backup::helm_upgrade_for(upgrade.line, backups));
 }
 
+tl::unexpected<Failure> refusal_of_used_beginning(const kube::Names& names) {
+    return refused(
+        "is not restored again, because the cluster has had data since it was set; to go back to a "
+        "backup, run kubectl quorate restore plan " +
+            variable("QUORATE_BEGIN_FROM") + " " + names.statefulset + " --namespace " +
+            names.space,
+        "quorate.beginFrom");
+}
+
+// Replica 0 notes the use whenever it starts with data, which covers clusters that earlier releases
+// have begun. Such a replica must start without the API server.
+bool beginning_has_been_used(const agent::AgentConfig& agent, RecordStore& store,
+                             const kube::Client& client, const kube::Names& names,
+                             const Warn& warn) {
+    if (agent.self != Ordinal{0}) return false;
+    const auto report = disk::examine({agent.paths.volume});
+    if (report && report->shape == DiskShape::whole && report->identity) {
+        const BeginningUse now{beginning_digest(), report->identity->lineage,
+                               report->identity->epoch};
+        if (const auto noted = write_beginning_use(client, names, now); !noted)
+            warn(text_of(noted.error()));
+        return true;
+    }
+    return await_answer(warn, [&]() -> Result<bool> {
+        const auto record = QUORATE_TRY(store.record());
+        if (!record || !is_founded(*record)) return false;
+        const auto use = QUORATE_TRY(read_beginning_use(client, names));
+        if (!beginning_is_used(use, {beginning_digest(), record->lineage, record->epoch}))
+            return false;
+        warn(text_of(refusal_of_used_beginning(names).value()));
+        return true;
+    });
+}
+
+// For a volume that is lost while its agent runs, and for values that were changed since its start.
+Result<void> use_beginning(const agent::PreparationJob& job) {
+    const kube::Names names = QUORATE_TRY(this_pod()).names;
+    const auto client = QUORATE_TRY(api_client());
+    const auto use = QUORATE_TRY(read_beginning_use(*client, names));
+    if (beginning_is_used(use, {beginning_digest(), job.former.lineage, job.former.epoch}))
+        return refusal_of_used_beginning(names);
+    return write_beginning_use(
+        *client, names, BeginningUse{beginning_digest(), job.command.lineage, job.command.epoch});
+}
+
 }  // namespace
+
+bool await_answer(const Warn& warn, const std::function<Result<bool>()>& ask) {
+    for (std::string last_printed;;) {
+        const auto answer = ask();
+        if (answer) return *answer;
+        const std::string line = text_of(answer.error());
+        if (line != last_printed) warn(line + "; retrying");
+        last_printed = line;
+        std::this_thread::sleep_for(look_again);  // no event says that the API server is back
+    }
+}
 
 Result<void> restore_identity(const agent::AgentConfig& agent, RecordStore& store,
                               const kube::Client& client, const kube::Names& names,
@@ -174,13 +220,21 @@ Result<void> restore_identity(const agent::AgentConfig& agent, RecordStore& stor
     });
 }
 
-Result<void> choose_beginning(agent::AgentConfig& agent, RecordStore& store, const Warn& warn) {
+Result<void> choose_beginning(agent::AgentConfig& agent, RecordStore& store,
+                              const kube::Client& client, const kube::Names& names,
+                              const Warn& warn) {
     agent.restore.program = own_program();
-    if (!agent.restore.begins_with.empty()) return {};  // a migration provides the data
+    // A migration or vcluster restore provides the data.
+    if (!agent.restore.begins_with.empty()) return {};
     return with_begin_variables(*agent.backup, warn, [&]() -> Result<void> {
-        if (variable("QUORATE_BEGIN_FROM").empty())
+        if (variable("QUORATE_BEGIN_FROM").empty()) {
+            // The same source counts again if a person sets it after this loss.
+            if (agent.self == Ordinal{0} && volume_is_empty(agent))
+                std::ignore = write_beginning_use(client, names, std::nullopt);
             return check_empty_beginning(
                 [&] { return volume_is_empty(agent) && !cluster_is_founded(store, warn); });
+        }
+        if (beginning_has_been_used(agent, store, client, names, warn)) return {};
         agent.restore.begins_with = "restore of the backup in quorate.beginFrom";
         agent.restore.arguments = {"--config", agent.backup->settings.parent_path()};
         return {};
@@ -226,6 +280,7 @@ Result<void> fetch_beginning(const std::filesystem::path& config, const agent::S
         if (source.place.empty())
             return refused("is no longer set; delete the pod of replica 0 to begin without it",
                            "quorate.beginFrom.store");
+        QUORATE_TRY(use_beginning(job));
         source.asker = job.former;
         source.etcd = job.etcd;
         source.quota = job.seed.quota;

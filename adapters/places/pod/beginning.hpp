@@ -12,6 +12,7 @@
 #pragma once
 
 #include <filesystem>
+#include <functional>
 
 #include "adapters/base/result.hpp"
 #include "adapters/base/warn.hpp"
@@ -24,6 +25,9 @@
 
 namespace quorate::pod {
 
+// Repeats `ask` until it succeeds, for a question without whose answer nothing can be decided.
+bool await_answer(const Warn& warn, const std::function<Result<bool>()>& ask);
+
 // Called before the pod has a CA or threads. If the backup's settings ask for the identity, and a
 // new cluster is to begin with a backup that holds one, this creates its Secrets. It ends before
 // the startup probe passes, so a container that starts after this one finds them. Refused: the
@@ -33,9 +37,11 @@ Result<void> restore_identity(const agent::AgentConfig& agent, RecordStore& stor
                               Notices& notices, const Warn& warn);
 
 // Called before the agent starts: sets Settings::begins_with, so that replica 0 requests the
-// restore when no volume has data (row O03). Refused: a person must say how the cluster is to
-// begin.
-Result<void> choose_beginning(agent::AgentConfig& agent, RecordStore& store, const Warn& warn);
+// restore when no volume has data (row O03), unless that source has been used. Refused: a person
+// must say how the cluster is to begin.
+Result<void> choose_beginning(agent::AgentConfig& agent, RecordStore& store,
+                              const kube::Client& client, const kube::Names& names,
+                              const Warn& warn);
 
 // Refused: this replica would help to found an empty cluster in place of the deployed etcd. Helm
 // refuses that earlier, but not where it only renders the chart.

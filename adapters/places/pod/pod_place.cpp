@@ -18,6 +18,8 @@
 #include "adapters/places/pod/control_plane.hpp"
 #include "adapters/places/pod/first_process.hpp"
 #include "adapters/places/pod/generation.hpp"
+#include "adapters/places/pod/installation.hpp"
+#include "adapters/places/pod/vcluster_restore.hpp"
 #include "adapters/process/etcd_binary.hpp"
 #include "adapters/seed/consent.hpp"
 
@@ -144,6 +146,8 @@ agent::AgentResult PodPlace::prepare(agent::AgentConfig& config) {
                                   pod.name() + "\n" + spec_.config.home + "\n");
         !noted)
         return ends_with(Exit::failed, noted.error());
+    if (auto own = check_installation(*spec_.client, pod, spec_.warn); !own)
+        return ends_with(Exit::refused, own.error());
     if (auto restored =
             restore_identity(config, *store_, *spec_.client, pod.names, *events_, spec_.warn);
         !restored)
@@ -158,6 +162,8 @@ agent::AgentResult PodPlace::prepare(agent::AgentConfig& config) {
     const auto& etcd = asked.get();
     if (!etcd) return ends_with(Exit::usage, etcd.error());
     if (!certified) return ends_with(Exit::failed, certified.error());
+    if (auto marked = mark_installation(*spec_.client, pod, spec_.warn); !marked)
+        return ends_with(Exit::failed, marked.error());
     choose_generation(config, *store_, spec_.client, pod.names, spec_.warn);
     // Only from here on: a client's Secret must not keep etcd from starting.
     keep_client_secrets(spec_.client, pod.names, spec_.config_map, *config.certificates);
@@ -165,6 +171,7 @@ agent::AgentResult PodPlace::prepare(agent::AgentConfig& config) {
     config.etcd_version = etcd->version;
     if (config.adopted) {
         use_owners_snapshot_count(config);
+        trust_peers_by_certificate(config);
         if (auto taken = adopt_member(config, *spec_.client, pod, *store_, spec_.warn); !taken)
             return ends_with(Exit::refused, taken.error());
         root_password_ = enable_root_password(config, store_, spec_.warn);
@@ -173,10 +180,15 @@ agent::AgentResult PodPlace::prepare(agent::AgentConfig& config) {
         return ends_with(Exit::snapshot, alone.error());
     if (auto migrates = migration_.begin(config); !migrates)
         return ends_with(Exit::snapshot, migrates.error());
-    if (auto chosen = choose_beginning(config, *store_, spec_.warn); !chosen)
+    const auto is_provisional =
+        prepare_vcluster_restore(config, *store_, *spec_.client, pod, spec_.warn);
+    if (!is_provisional) return ends_with(Exit::snapshot, is_provisional.error());
+    if (auto chosen = choose_beginning(config, *store_, *spec_.client, pod.names, spec_.warn);
+        !chosen)
         return ends_with(Exit::snapshot, chosen.error());
     if (auto is_new = check_former_store(config, *store_, *spec_.client, spec_.warn); !is_new)
         return ends_with(Exit::snapshot, is_new.error());
+    if (*is_provisional) config.backup.reset();
     return {};
 }
 

@@ -5,6 +5,7 @@
 #include "adapters/base/files.hpp"
 #include "adapters/base/replica_name.hpp"
 #include "adapters/json/field.hpp"
+#include "adapters/kube/objects.hpp"
 #include "adapters/kube/pki.hpp"
 #include "adapters/kube/pod_paths.hpp"
 #include "adapters/kube/vcluster.hpp"
@@ -12,16 +13,6 @@
 
 namespace quorate::pod {
 namespace {
-
-constexpr Span vcluster_call_deadline = seconds(10);
-
-// Null: there is no such object.
-Result<kube::Json> read_object(const kube::Client& client, const kube::Resource& resource) {
-    auto answer = QUORATE_TRY(client.get(resource, kube::Read::quorum, vcluster_call_deadline));
-    if (answer.status == 404) return kube::Json();
-    if (!answer.ok()) return tl::unexpected(kube::failure_of(answer, resource));
-    return std::move(answer.body);
-}
 
 // The StatefulSet whose first claim this pod has. Empty: it has none.
 std::string owner_of_data(const kube::Json& pod) {
@@ -40,14 +31,15 @@ Result<std::filesystem::path> become_first_replica(const std::filesystem::path& 
     const std::string own_name = variable("POD_NAME"), space = variable("POD_NAMESPACE");
     const auto client = QUORATE_TRY(api_client());
     const std::string name =
-        owner_of_data(QUORATE_TRY(read_object(*client, {"v1", "pods", space, own_name})));
+        owner_of_data(QUORATE_TRY(kube::read_object(*client, {"v1", "pods", space, own_name})));
     if (name.empty())
         return refused(
             "is neither a pod of a virtual cluster nor that of vcluster restore; give the values "
             "of Quorate only to vCluster's chart",
             own_name);
-    const auto statefulset = QUORATE_TRY(read_object(*client, kube::statefulset_of({name, space})));
-    const auto first = QUORATE_TRY(read_object(*client, {"v1", "pods", space, name + "-0"}));
+    const auto statefulset =
+        QUORATE_TRY(kube::read_object(*client, kube::statefulset_of({name, space})));
+    const auto first = QUORATE_TRY(kube::read_object(*client, {"v1", "pods", space, name + "-0"}));
     if (field(statefulset, "/spec/replicas") != 0 || !first.is_null())
         return refused("has the volume of " + name + "-0, but " + name +
                            " is not paused; run vcluster restore, which pauses it first",
@@ -85,7 +77,8 @@ Result<void> check_vcluster_is_new(const kube::Client& client, const kube::Names
     // has made the CA. Both times are from the API server's clock.
     const kube::Resource certificates{"v1", "secrets", names.space, names.statefulset + "-certs"};
     const auto made = [&](const kube::Resource& secret) -> Result<std::string> {
-        return text_field(QUORATE_TRY(read_object(client, secret)), "/metadata/creationTimestamp");
+        return text_field(QUORATE_TRY(kube::read_object(client, secret)),
+                          "/metadata/creationTimestamp");
     };
     const std::string first_start = QUORATE_TRY(made(certificates));
     if (first_start.empty() || first_start >= QUORATE_TRY(made(kube::ca_secret_of(names))))

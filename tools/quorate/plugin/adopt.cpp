@@ -20,7 +20,7 @@ namespace {
 
 struct PodAdoptionArguments : CommonArguments {
     OutputFormat format;
-    std::string snapshots = "before-adoption";
+    std::string snapshots;  // empty: no data leaves the cluster
 };
 
 struct PodAdoptionPlan {
@@ -87,6 +87,7 @@ Result<PodAdoptionPlan> plan_pod_adoption(const Cluster& cluster,
     if (refusal) return refused(refusal->evidence + "; " + refusal->next_step, subject);
 
     plan.compacts = pods.etcd().option("auto-compaction-retention", "0") != "0";
+    if (arguments.snapshots.empty()) return plan;
     plan.snapshots = QUORATE_TRY(
         take_first_snapshot(first, std::filesystem::absolute(arguments.snapshots, error)));
     return plan;
@@ -125,7 +126,9 @@ void print_pod_adoption_plan(const Cluster& cluster, const PodAdoptionPlan& plan
     std::cout << "writes    "
               << (members > 2 ? "go on"
                               : "pause for each restart, and leases of a few seconds may end")
-              << "\nsnapshot  " << plan.snapshots << "\nlater     quorate.backup"
+              << "\ncopy      the first new pod keeps one of its data in set-aside, on its volume"
+              << (plan.snapshots.empty() ? "" : "\nsnapshot  " + plan.snapshots)
+              << "\nlater     quorate.backup"
               << (plan.compacts ? "" : "; unless a client compacts, quorate.settings.compaction=on")
               << "\nThe cluster was not changed. To adopt it, keep your values and add these:\n"
               << (is_dependency ? "  etcd:\n" : "");
@@ -171,10 +174,10 @@ Result<void> name_rollback(const CommonArguments& arguments) {
 void add_adopt(const Verb& program) {
     auto arguments = std::make_shared<PodAdoptionArguments>();
     const Verb adopt = program.add_verb("adopt", "takes over a release of Bitnami's chart etcd");
-    const Verb plan =
-        adopt.add_verb("plan", "checks the etcd, takes a snapshot, and prints the values to add");
+    const Verb plan = adopt.add_verb("plan", "checks the etcd, and prints the values to add");
     add_target(plan, *arguments);
-    plan.add_option("--to", arguments->snapshots, "directory for the snapshot").show_default();
+    plan.add_option("--to", arguments->snapshots,
+                    "also save a snapshot, not encrypted, in this directory");
     KubectlLocator().add_format(plan, arguments->format, Formats::of_results);
     plan.runs([arguments] { return plan_adoption_of_pods(*arguments); });
     const Verb undo = adopt.add_verb("undo", "names the helm command that gives the cluster back");

@@ -15,8 +15,8 @@ metadata:
   name: {{ $name }}
 rules:
   - apiGroups: [""]
-    resources: [configmaps, secrets, pods, persistentvolumeclaims, events]
-    verbs: [create, get, list, watch, update]
+    resources: [configmaps, secrets, services, pods, persistentvolumeclaims, events]
+    verbs: [create, delete, get, list, watch, update]
   - apiGroups: [apps]
     resources: [statefulsets]
     verbs: [get, list, watch]
