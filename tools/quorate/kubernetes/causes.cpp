@@ -8,6 +8,7 @@
 
 #include "adapters/json/field.hpp"
 #include "adapters/kube/quantity.hpp"
+#include "tools/quorate/kubernetes/vcluster_marks.hpp"
 
 namespace quorate::cli::kubectl {
 namespace {
@@ -139,6 +140,41 @@ class Inquiry {
                                       "docs/kubernetes/") +
                           (cluster_.is_in_vcluster() ? "vcluster" : "operate") +
                           ".md#remove, and install again"}};
+    }
+
+    // No agent runs that could say so.
+    std::optional<Finding> data_lost_while_paused() {
+        const auto record = cluster_.record().value_or(std::nullopt);
+        const Json& claims = fetched("persistentvolumeclaims");
+        if (!record || !is_founded(*record) || claims.is_null() ||
+            field(cluster_.statefulset(), "/spec/volumeClaimTemplates").empty())
+            return std::nullopt;
+        for (const auto& [replica, entry] : record->replicas)
+            for (const Json& claim : field(claims, "/items"))
+                if (may_run_etcd(entry.claim) &&
+                    text_field(claim, "/metadata/name") == "data-" + cluster_.pod(replica).name)
+                    return std::nullopt;
+        return Finding{
+            .topic = Topic::parked,
+            .what = "no PersistentVolumeClaim has the data of this cluster",
+            .doing = "begins no empty cluster in its place",
+            .next_step = {
+                std::string("bring a volume back, or restore a backup") +
+                    (cluster_.is_in_vcluster() ? " or a snapshot of vCluster" : "") +
+                    " after this command",
+                agent::program_action(by_kubectl({"quorate", "resume", cluster_.name()}))}};
+    }
+
+    std::optional<Finding> outdated_pause_of_vcluster() const {
+        if (cluster_.replicas() == 0 || !is_paused_for_vcluster(cluster_)) return std::nullopt;
+        return Finding{
+            .topic = Topic::risk,
+            .what =
+                "vCluster still takes this virtual cluster for paused, so vcluster restore "
+                "would delete volumes under running pods",
+            .doing = "changes no annotation of vCluster by itself",
+            .next_step = {
+                "run", agent::program_action(by_kubectl({"quorate", "resume", cluster_.name()}))}};
     }
 
     NextStep step_for_refusal(const std::string& message) const {
@@ -412,6 +448,11 @@ void add_causes(const Cluster& cluster, Picture& picture) {
     if (picture.status.phase == agent::Phase::parked)
         if (auto earlier = inquiry.earlier_installation())
             picture.status.problems.insert(picture.status.problems.begin(), std::move(*earlier));
+    if (picture.status.phase == agent::Phase::paused)
+        if (auto lost = inquiry.data_lost_while_paused())
+            picture.status.problems.push_back(std::move(*lost));
+    if (auto outdated = inquiry.outdated_pause_of_vcluster())
+        picture.status.problems.push_back(std::move(*outdated));
     for (const auto& [pod, silent_because] : picture.pods) {
         const bool answers = silent_because.empty();
         auto cause = inquiry.cause_of(pod, answers);

@@ -6,7 +6,9 @@
 
 #include "adapters/json/field.hpp"
 #include "adapters/json/text.hpp"
+#include "adapters/kube/objects.hpp"
 #include "core/base/limits.hpp"
+#include "tools/quorate/kubernetes/vcluster_marks.hpp"
 #include "tools/quorate/plugin/verbs.hpp"
 #include "tools/quorate/remote/cluster.hpp"
 
@@ -39,9 +41,9 @@ bool volume_goes_with(const Pod& pod, const Json& claims) {
            });
 }
 
-std::optional<std::uint32_t> remembered_in(const Json& statefulset) {
-    const std::string text = statefulset.value("/metadata/annotations"_json_pointer, Json::object())
-                                 .value(replicas_before_pause, "");
+// `key`: of an annotation that has a number of replicas.
+std::optional<std::uint32_t> remembered_in(const Json& statefulset, const char* key) {
+    const std::string text = kube::annotation_of(statefulset, key);
     static_assert(limits::replicas_max < 10, "one digit");
     if (text.size() != 1 || text[0] < '1' || text[0] > '9') return std::nullopt;
     return static_cast<std::uint32_t>(text[0] - '0');
@@ -87,22 +89,33 @@ Result<void> pause(const CommonArguments& arguments) {
 
 Result<void> resume(const ResumeArguments& arguments) {
     const auto cluster = QUORATE_TRY(Cluster::find(arguments));
+    Json removed{{replicas_before_pause, nullptr}};
+    if (cluster.is_in_vcluster())
+        for (const char* mark : vcluster_marks)
+            removed[mark] = nullptr;
     if (cluster.replicas() > 0) {
+        if (is_paused_for_vcluster(cluster))
+            QUORATE_TRY(cluster.scale(cluster.statefulset(), cluster.replicas(), removed));
         std::cout << cluster.name() << " is not paused: " << cluster.replicas()
                   << " replicas are desired" << std::endl;
         return {};
     }
-    auto replicas = arguments.replicas ? arguments.replicas : remembered_in(cluster.statefulset());
+    if (const std::string pod = QUORATE_TRY(pod_of_vcluster_restore(cluster)); !pod.empty())
+        return failure_of(
+            FailureCause::refusal,
+            cluster.name() + " cannot be resumed: the pod " + pod +
+                " of vcluster restore has its first volume; wait for that restore, or "
+                "end it with kubectl delete pod " +
+                pod + cluster.spoken().flags);
+    auto replicas = arguments.replicas;
+    for (const char* key : {replicas_before_pause, replicas_before_vcluster_paused})
+        if (!replicas) replicas = remembered_in(cluster.statefulset(), key);
     if (!replicas) replicas = replicas_of_members(cluster);
     if (!replicas)
         return bad_input(
             cluster.name() +
             " was not paused by this command, and its record cannot be read; pass the previous "
             "replica count with --replicas: a lower count would remove members");
-    Json removed{{replicas_before_pause, nullptr}};
-    // While these stay, `vcluster pause` does nothing [v0.36.1 pkg/lifecycle scaleUpStatefulSet].
-    for (const char* mark : {"loft.sh/paused", "loft.sh/paused-replicas", "loft.sh/paused-date"})
-        if (cluster.is_in_vcluster()) removed[mark] = nullptr;
     QUORATE_TRY(cluster.scale(cluster.statefulset(), *replicas, removed));
     std::cout << cluster.name() << " is resuming with " << *replicas << " replicas" << std::endl;
     return {};
