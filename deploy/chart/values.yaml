@@ -83,6 +83,7 @@ controlPlane:
     enableServiceLinks: false
 
     # If replicas is not set, a new cluster gets 1, and the chart refuses to upgrade a cluster of any other size.
+    # helm template and Argo CD always need it.
     highAvailability: {}  # such as {replicas: 3}; use 3 or 5 to tolerate failures, or 0 to pause the cluster
 
     scheduling:
@@ -217,7 +218,8 @@ quorate:
 
   # Each needs Kubernetes 1.30, and permission to create a cluster-wide ValidatingAdmissionPolicy.
   admissionPolicy:
-    enabled: false  # only the agents may write the cluster record and the Lease
+    protectRecord: auto  # only the agents may change the cluster record and the Lease; auto: as limitAgents
+    enabled: false  # only the agents may create those two, which keeps tools from restoring the namespace
     limitAgents: true  # they may create only their own objects, and set no other labels; before 1.30 it is left out
 
   monitoring:

@@ -6,13 +6,16 @@ quorate:
   adopt: ""  # the token of kubectl quorate adopt plan; keep it. If empty, the cluster is a new one
   selector: ""  # before-9.0 if Bitnami's chart of such a version has made the StatefulSet
   etcd: ""  # the minor release, such as "3.5"; by default that of image.tag, or else the image's
+  # Without auth.peer.secureTransport, the peers use Quorate's CA. auto: in a new cluster; one that exists stays as it
+  # is. helm template and Argo CD need true or false.
+  peerTls: auto
 
 nameOverride: ""
 fullnameOverride: ""
 clusterDomain: cluster.local
 commonLabels: {}
 commonAnnotations: {}
-# replicaCount: 3  # if not set, a new cluster gets 1, and an upgrade of any other size is refused
+# replicaCount: 3  # if not set, a new cluster gets 1, and an upgrade of any other size is refused, as is helm template
 podManagementPolicy: Parallel
 
 autoCompactionMode: ""

@@ -25,6 +25,7 @@ BASE = "one.yaml"
 # The other goldens are differences from BASE. These share little with it, or other tests read their StatefulSet.
 WHOLE = (BASE, "deployed.yaml", "ordered.yaml", "unclaimed.yaml")
 VALUES = ROOT / "tests/deploy/values"
+ONE_REPLICA = ROOT / "tests/deploy/one-replica.yaml"
 ON = "controlPlane.backingStore.etcd.embedded.enabled=true"
 MIGRATE = "controlPlane.backingStore.etcd.embedded.migrateFromDeployedEtcd=true"
 DEPLOY = "controlPlane.backingStore.etcd.deploy.enabled=true"
@@ -37,7 +38,9 @@ def find_helm():
     return shutil.which("helm") or (str(built) if built.exists() else None)
 
 
-def helm(*arguments):
+def helm(*arguments, counted=True):
+    if counted and arguments[0] == "template":
+        arguments = (*arguments[:3], "--values", ONE_REPLICA, *arguments[3:])
     return subprocess.run([HELM, *arguments], capture_output=True, text=True)
 
 
@@ -111,6 +114,34 @@ class ReusedValues(unittest.TestCase):
                     made = helm("template", "q", chart, "--namespace", "ns", "--kube-version", "1.33.0", "--values", values)
                     self.assertEqual((made.stderr, made.stdout), ("", template("--values", values).stdout),
                                      f"{defaults.name} with {values.name}")
+
+
+class OnlyRendered(unittest.TestCase):
+    def test_the_replica_count_is_required(self):
+        made = helm("template", "q", CHART, counted=False)
+        self.assertIn("controlPlane.statefulSet.highAvailability.replicas: not set", made.stderr)
+
+    def test_the_alerts_for_all_releases_need_none(self):
+        made = helm("template", "all", CHART, "--show-only", "templates/monitoring/rules.yaml", "--set",
+                    "quorate.monitoring.rules.enabled=true,quorate.monitoring.rules.scope=all", counted=False)
+        self.assertIn("kind: PrometheusRule", made.stdout, made.stderr)
+
+
+class RecordPolicy(unittest.TestCase):
+    POLICY = "ValidatingAdmissionPolicy quorate.ns.q"
+
+    def test_it_is_on_by_default(self):
+        self.assertIn(self.POLICY, objects_in(rendered()))
+
+    def test_a_release_that_may_create_nothing_cluster_wide_gets_none(self):
+        self.assertNotIn("ValidatingAdmissionPolicy", rendered("quorate.admissionPolicy.limitAgents=false"))
+
+    def test_an_older_kubernetes_gets_none(self):
+        made = template("--kube-version", "1.29.4")
+        self.assertEqual((made.returncode, "ValidatingAdmissionPolicy" in made.stdout), (0, False))
+
+    def test_it_can_be_turned_off_alone(self):
+        self.assertNotIn(self.POLICY, objects_in(rendered("quorate.admissionPolicy.protectRecord=false")))
 
 
 class Lint(unittest.TestCase):
@@ -277,7 +308,8 @@ class GitOps(unittest.TestCase):
             (parent / "Chart.yaml").write_text(json.dumps(
                 {"apiVersion": "v2", "name": "shop", "version": "1.0.0", "dependencies": dependencies}))
             made = helm("template", "shop", parent, "--kube-version", "1.33.0",
-                        "--set", "etcd.enabled=true,events.enabled=true,global.registry=theirs")
+                        "--set", "etcd.enabled=true,events.enabled=true,global.registry=theirs",
+                        *(f"--set={alias}.controlPlane.statefulSet.highAvailability.replicas=1" for alias in ("etcd", "events")))
         self.assertEqual(made.returncode, 0, made.stderr)
         objects = objects_in(made.stdout)
         self.assertEqual(len(objects), made.stdout.count("\nkind: "))

@@ -40,6 +40,9 @@ MAYASTOR = {"auth": {"rbac": {"create": False}}, "autoCompactionMode": "revision
 
 
 def template(*settings, values=None, release="r", chart=CHART):
+    # These two are required where the chart is only rendered.
+    if chart == CHART:
+        values = {"replicaCount": 1, "quorate": {"peerTls": False}} | (values or {})
     words = [word for setting in settings for word in ("--set", setting)]
     return subprocess.run([HELM, "template", release, chart, "--namespace", "ns", "--kube-version", "1.33.0",
                            "--values", "-", *words], input=json.dumps(values or {}), capture_output=True, text=True)
@@ -99,6 +102,25 @@ class EtcdChart(unittest.TestCase):
         self.assertEqual(made["ETCD_AUTO_COMPACTION_RETENTION"], "100")
         self.assertEqual(variables_in(statefulset(values=MILVUS))["ETCD_QUOTA_BACKEND_BYTES"], "4294967296")
 
+    def test_the_peers_of_a_new_cluster_use_the_ca_of_the_agents(self):
+        made = variables_in(statefulset(NO_USERS, "quorate.peerTls=true"))
+        self.assertEqual(made["ETCD_LISTEN_PEER_URLS"], "https://0.0.0.0:2380")
+        self.assertEqual(made["ETCD_PEER_TRUSTED_CA_FILE"], "/data/pki/etcd/ca.crt")
+        self.assertEqual(made["ETCD_PEER_CLIENT_CERT_AUTH"], "true")
+        self.assertEqual(made["ETCD_LISTEN_CLIENT_URLS"], "http://0.0.0.0:2379")
+
+    def test_an_adopted_cluster_keeps_its_plain_peers(self):
+        self.assertEqual(variables_in(statefulset(NO_USERS, TOKEN, "quorate.peerTls=auto"))["ETCD_LISTEN_PEER_URLS"],
+                         "http://0.0.0.0:2380")
+
+    def test_the_peer_port_is_open_to_other_pods_only_in_an_adopted_cluster(self):
+        self.assertNotIn("port: 2380", objects(NO_USERS)["NetworkPolicy r-etcd"])
+        self.assertIn("port: 2380", objects(NO_USERS, TOKEN)["NetworkPolicy r-etcd"])
+
+    def test_what_a_rendered_chart_cannot_look_up_is_required(self):
+        self.assertIn("quorate.peerTls: is not set", template(NO_USERS, "quorate.peerTls=auto").stderr)
+        self.assertIn("replicaCount: not set", template(NO_USERS, values={"replicaCount": None}).stderr)
+
     def test_the_minor_release_follows_the_former_image_unless_it_is_given(self):
         self.assertIn('etcd: "3.5"', objects(values=MILVUS)["ConfigMap r-etcd-config"])
         self.assertIn('etcd: "3.6"', objects("quorate.etcd=3.6", values=MILVUS)["ConfigMap r-etcd-config"])
@@ -151,7 +173,7 @@ class EtcdChart(unittest.TestCase):
             (parent / "templates/map.yaml").write_text(
                 'kind: ConfigMap\nmetadata:\n  name: {{ include "common.names.fullname" .Subcharts.etcd }}.{{ .Values.etcd.clusterDomain }}\n')
             self.assertLessEqual({"ConfigMap r-etcd.cluster.local", "StatefulSet r-etcd"},
-                                 set(objects(values={"etcd": APISIX}, chart=parent)))
+                                 set(objects(values={"etcd": APISIX | {"quorate": {"peerTls": True}}}, chart=parent)))
 
     def test_what_cannot_be_honoured_is_refused_by_its_name(self):
         for setting in ("disasterRecovery.enabled=true", "startFromSnapshot.enabled=true", "defrag.enabled=true",

@@ -173,11 +173,21 @@ release: {{ include "quorate.name" . }}
 {{- end -}}
 {{- end -}}
 
+{{/* "true" unless the chart is only rendered, as by helm template and Argo CD. There every lookup is empty, while an
+     API server answers with a list also if that has no items. */}}
+{{- define "quorate.seesCluster" -}}
+{{- if lookup "apps/v1" "StatefulSet" .Release.Namespace "" }}true{{ end -}}
+{{- end -}}
+
 {{/* The number of replicas. The default must not scale an existing cluster: an upgrade with --set alone drops all
-     earlier values. */}}
+     earlier values. The release named all is rendered only to print the alerts for all releases. */}}
 {{- define "quorate.replicas" -}}
 {{- $given := (.Values.controlPlane.statefulSet.highAvailability).replicas -}}
 {{- if kindIs "invalid" $given -}}
+{{- $printsAlerts := and (eq .Release.Name "all") (eq (toString .Values.quorate.monitoring.rules.scope) "all") -}}
+{{- if and (eq (include "quorate.store" .) "etcd.embedded") (not $printsAlerts) (not (include "quorate.seesCluster" .)) -}}
+{{- fail (printf "%s: not set, and the chart is only rendered, so it cannot see whether the default of 1 would scale a cluster down; set the number of replicas" (empty .Owner | ternary "controlPlane.statefulSet.highAvailability.replicas" "replicaCount")) -}}
+{{- end -}}
 {{- with (lookup "apps/v1" "StatefulSet" .Release.Namespace (include "quorate.name" .)).spec -}}
 {{- if ne (int .replicas) 1 -}}
 {{- fail (printf "controlPlane.statefulSet.highAvailability.replicas: not set, so this upgrade would scale etcd from %[1]d replicas to 1; keep your earlier values with --reuse-values or --values FILE, and if they do not set the replica count, add --set controlPlane.statefulSet.highAvailability.replicas=%[1]d" (int .replicas)) -}}

@@ -48,7 +48,7 @@
 {{- $domain := printf "%s.svc.%s" .Release.Namespace $given.clusterDomain -}}
 {{- $host := printf "$(MY_POD_NAME).%s-headless.%s" .Owner.name $domain -}}
 {{- $client := $given.auth.client.secureTransport | ternary "https" "http" -}}
-{{- $peer := $given.auth.peer.secureTransport | ternary "https" "http" -}}
+{{- $peer := or .Owner.peersUseAgentsCa $given.auth.peer.secureTransport | ternary "https" "http" -}}
 {{- $advertised := printf "%s://%s:2379" $client $host -}}
 {{- if $given.service.enabled -}}
 {{- $advertised = printf "%s,%s://%s.%s:%d" $advertised $client .Owner.name $domain (int $given.service.ports.client) -}}
@@ -68,6 +68,14 @@
     "ETCD_AUTO_COMPACTION_MODE" $given.autoCompactionMode
     "ETCD_AUTO_COMPACTION_RETENTION" $given.autoCompactionRetention -}}
 {{- with .Owner.metricsPort }}{{ $_ := set $variables "ETCD_LISTEN_METRICS_URLS" (printf "http://0.0.0.0:%d" .) }}{{ end -}}
+{{- if .Owner.peersUseAgentsCa -}}
+{{- $_ := merge $variables (dict
+    "ETCD_PEER_CERT_FILE" "/data/pki/etcd/peer.crt"
+    "ETCD_PEER_KEY_FILE" "/data/pki/etcd/peer.key"
+    "ETCD_PEER_TRUSTED_CA_FILE" "/data/pki/etcd/ca.crt"
+    "ETCD_PEER_CLIENT_CERT_AUTH" true
+    "ETCD_PEER_CERT_ALLOWED_CN" "quorate peer") -}}
+{{- end -}}
 {{- $secrets := dict -}}
 {{- with .Owner.password -}}
 {{- $_ := set $secrets "secrets" .secret -}}
@@ -130,6 +138,9 @@ volumeMounts:
 {{- $component := dict "app.kubernetes.io/component" "etcd" -}}
 {{- include "etcd.addOwnersEtcd" (list $context $template.spec) -}}
 {{- if $context.Owner.selectsComponent }}{{ $_ := merge $set.spec.selector.matchLabels $component }}{{ end -}}
+{{- range $set.spec.volumeClaimTemplates -}}
+{{- if and $context.Owner.peersUseAgentsCa (eq .metadata.name "data") }}{{ include "etcd.markPeerTls" .metadata }}{{ end -}}
+{{- end -}}
 {{- $_ := merge $template.metadata.labels $component -}}
 {{- with $given.updateStrategy }}{{ $_ = set $set.spec "updateStrategy" . }}{{ end -}}
 {{- range $key, $value := pick $given "hostAliases" "runtimeClassName" "schedulerName" "shareProcessNamespace" "automountServiceAccountToken" -}}

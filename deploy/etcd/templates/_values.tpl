@@ -141,7 +141,9 @@ requests: {cpu: {{ first $preset | quote }}, memory: {{ last $preset }}}
 {{- define "etcd.networkPolicy" -}}
 {{- $policy := .Given.networkPolicy | default dict -}}
 {{- $metrics := .Given.metrics | default dict -}}
-{{- $ports := list (dict "port" 2379) (dict "port" 2380) -}}
+{{- /* The pods reach each other by another rule. An adopted cluster keeps the policy that it had. */ -}}
+{{- $ports := list (dict "port" 2379) -}}
+{{- if .Owner.token }}{{ $ports = append $ports (dict "port" 2380) }}{{ end -}}
 {{- $ingress := $policy.extraIngress | default list -}}
 {{- if ne (toString $policy.allowExternal) "false" -}}
 {{- $ingress = append $ingress (dict "ports" $ports) -}}
@@ -213,7 +215,7 @@ volumeMounts: [{name: data, mountPath: /data}]
 {{- /* An adoption changes nothing that a client could notice: no history goes. */ -}}
 {{- if .Owner.token }}{{ $_ = set $quorate "settings" (dict "compaction" "off") }}{{ end -}}
 
-{{- $own := omit ($given.quorate | default dict) "adopt" "selector" "etcd" -}}
+{{- $own := omit ($given.quorate | default dict) "adopt" "selector" "etcd" "peerTls" -}}
 {{- with ($given.quorate).etcd }}{{ $_ = set $own "etcd" (toString .) }}{{ end -}}
 {{- $_ = mergeOverwrite $values (pick $given "controlPlane" "policies") (dict "quorate" $own) -}}
 {{- $_ = set . "Values" $values -}}

@@ -5,6 +5,7 @@
     .Values  the same in the terms of Quorate's own chart
     .Owner   names, labels and credentials as Bitnami's chart has made them
     .Live    the StatefulSet, if Helm can see one
+    .SeesCluster   empty where the chart is only rendered
 
   With --reuse-values Helm takes all defaults from the former chart, so a value that only this chart
   has may be missing. */ -}}
@@ -34,6 +35,8 @@
 
 {{- $definitions := "" -}}
 {{- range $path, $_ := .Files.Glob "quorate/templates/_*.tpl" }}{{ $definitions = print $definitions ($.Files.Get $path) }}{{ end -}}
+{{- $_ := set $context "SeesCluster" (tpl (print $definitions `{{ include "quorate.seesCluster" . }}`) $context | trim) -}}
+{{- include "etcd.choosePeerTls" $context -}}
 {{- $objects := list -}}
 {{- range list "checks" "config" "rbac" "secrets" "statefulset" "services" "pdb" "networkpolicy" "admissionpolicy" "agentpolicy" "backup"
       "stuck-pods" "monitoring/dashboard" "monitoring/rules" "monitoring/servicemonitor" -}}
@@ -48,6 +51,8 @@
 {{- else if and (eq (toString $object.kind) "PodDisruptionBudget") $owner.selectsComponent -}}
 {{- /* A pod that a Job of the former chart has left would make the budget refuse every eviction. */ -}}
 {{- $_ := set $object.spec.selector.matchLabels "app.kubernetes.io/component" "etcd" -}}
+{{- else if and $owner.peersUseAgentsCa (eq (print $object.kind " " ($object.metadata).name) (print "Secret " $name "-etcd-certs")) -}}
+{{- include "etcd.markPeerTls" $object.metadata -}}
 {{- else if eq (toString $object.kind) "Deployment" -}}
 {{- include "etcd.addOwnersEtcd" (list $context $object.spec.template.spec) -}}
 {{- else if eq (toString ($object.metadata).name) (print $name "-headless") -}}

@@ -129,6 +129,30 @@
 # +          emptyDir: {}
 # +        - emptyDir: {}
 # +          name: extra
+# ValidatingAdmissionPolicy quorate.ns.q:
+#          resources: [configmaps]
+# -        operations: [UPDATE, DELETE]
+# +        operations: [CREATE, UPDATE, DELETE]
+#        - apiGroups: [coordination.k8s.io]
+# ...
+#          resources: [leases]
+# -        operations: [UPDATE, DELETE]
+# +        operations: [CREATE, UPDATE, DELETE]
+#    # The name is taken from the object, since a request that deletes a collection has none.
+# ...
+#        expression: request.userInfo.username != 'system:serviceaccount:ns:q'
+# -    # A tool that restores a namespace creates both objects, and may then change their metadata.
+# -    - name: changes-the-content
+# -      expression: >-
+# -        request.operation == 'DELETE' || (request.resource.resource == 'leases'
+# -        ? object.?spec != oldObject.?spec
+# -        : object.?data != oldObject.?data || object.?immutable != oldObject.?immutable)
+#    validations:
+# ...
+#          request.userInfo.username.startsWith('system:serviceaccount:kube-system:'))
+# -      message: only the agents of ns/q may write this object; to restore a namespace, delete that namespace first
+# +      message: only the agents of ns/q may write this object; to restore a namespace, set quorate.admissionPolicy.enabled to false first
+#        reason: Forbidden
 # ValidatingAdmissionPolicy quorate-agents.ns.q:
 #          oldObject != null || (variables.kind == 'secrets'
 # -        ? (variables.isFromBackup || object.metadata.name in ["q-etcd-certs"]) &&
@@ -825,63 +849,3 @@ spec:
   endpoints:
     - port: metrics
       interval: 30s
----
-# Source: quorate/templates/admissionpolicy.yaml
-# Without this policy, any account that can write ConfigMaps and Leases in this namespace (such as an operator that
-# uses leader election) could change the cluster record and take control of the membership.
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicy
-metadata:
-  name: quorate.ns.q
-  labels:
-    app.kubernetes.io/name: quorate
-    app.kubernetes.io/instance: q
-    app.kubernetes.io/version: "0.1.0"
-    app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: quorate-0.1.0
-spec:
-  failurePolicy: Fail
-  matchConstraints:
-    resourceRules:
-      - apiGroups: [""]
-        apiVersions: ["*"]
-        resources: [configmaps]
-        operations: [CREATE, UPDATE, DELETE]
-      - apiGroups: [coordination.k8s.io]
-        apiVersions: ["*"]
-        resources: [leases]
-        operations: [CREATE, UPDATE, DELETE]
-  # The name is taken from the object, since a request that deletes a collection has none.
-  matchConditions:
-    - name: record-or-authority
-      expression: >-
-        (request.operation == 'DELETE' ? oldObject : object).metadata.name ==
-        (request.resource.resource == 'leases' ? 'q-authority' : 'q-record')
-    - name: not-the-agents
-      expression: request.userInfo.username != 'system:serviceaccount:ns:q'
-  validations:
-    # Users may delete both objects to start over, and Kubernetes' controllers must be able to empty a deleted namespace.
-    - expression: >-
-        request.operation == 'DELETE' && (!request.userInfo.username.startsWith('system:serviceaccount:') ||
-        request.userInfo.username.startsWith('system:serviceaccount:kube-system:'))
-      message: only the agents of ns/q may write this object; to restore a namespace, set quorate.admissionPolicy.enabled to false first
-      reason: Forbidden
----
-# Source: quorate/templates/admissionpolicy.yaml
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicyBinding
-metadata:
-  name: quorate.ns.q
-  labels:
-    app.kubernetes.io/name: quorate
-    app.kubernetes.io/instance: q
-    app.kubernetes.io/version: "0.1.0"
-    app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: quorate-0.1.0
-spec:
-  policyName: quorate.ns.q
-  validationActions: [Deny]
-  matchResources:
-    namespaceSelector:
-      matchLabels:
-        kubernetes.io/metadata.name: "ns"

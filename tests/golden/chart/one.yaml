@@ -512,6 +512,53 @@ spec:
               - downwardAPI:
                   items: [{path: namespace, fieldRef: {fieldPath: metadata.namespace}}]
 ---
+# Source: quorate/templates/admissionpolicy.yaml
+# Without this policy, any account that can write ConfigMaps and Leases in this namespace (such as an operator that
+# uses leader election) could change the cluster record and take control of the membership.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: quorate.ns.q
+  labels:
+    app.kubernetes.io/name: quorate
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: quorate-0.1.0
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [""]
+        apiVersions: ["*"]
+        resources: [configmaps]
+        operations: [UPDATE, DELETE]
+      - apiGroups: [coordination.k8s.io]
+        apiVersions: ["*"]
+        resources: [leases]
+        operations: [UPDATE, DELETE]
+  # The name is taken from the object, since a request that deletes a collection has none.
+  matchConditions:
+    - name: record-or-authority
+      expression: >-
+        (request.operation == 'DELETE' ? oldObject : object).metadata.name ==
+        (request.resource.resource == 'leases' ? 'q-authority' : 'q-record')
+    - name: not-the-agents
+      expression: request.userInfo.username != 'system:serviceaccount:ns:q'
+    # A tool that restores a namespace creates both objects, and may then change their metadata.
+    - name: changes-the-content
+      expression: >-
+        request.operation == 'DELETE' || (request.resource.resource == 'leases'
+        ? object.?spec != oldObject.?spec
+        : object.?data != oldObject.?data || object.?immutable != oldObject.?immutable)
+  validations:
+    # Users may delete both objects to start over, and Kubernetes' controllers must be able to empty a deleted namespace.
+    - expression: >-
+        request.operation == 'DELETE' && (!request.userInfo.username.startsWith('system:serviceaccount:') ||
+        request.userInfo.username.startsWith('system:serviceaccount:kube-system:'))
+      message: only the agents of ns/q may write this object; to restore a namespace, delete that namespace first
+      reason: Forbidden
+---
 # Source: quorate/templates/agentpolicy.yaml
 # What RBAC cannot limit. By a label, a Secret passes for a release of Helm, whose hooks the next `helm` runs, and a pod
 # leaves its NetworkPolicy or joins another Service. By an owner, an object is deleted.
@@ -584,6 +631,25 @@ spec:
         object.metadata.ownerReferences == oldObject.metadata.ownerReferences
       message: the agents of ns/q may give no object an owner
       reason: Forbidden
+---
+# Source: quorate/templates/admissionpolicy.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: quorate.ns.q
+  labels:
+    app.kubernetes.io/name: quorate
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: quorate-0.1.0
+spec:
+  policyName: quorate.ns.q
+  validationActions: [Deny]
+  matchResources:
+    namespaceSelector:
+      matchLabels:
+        kubernetes.io/metadata.name: "ns"
 ---
 # Source: quorate/templates/agentpolicy.yaml
 apiVersion: admissionregistration.k8s.io/v1
