@@ -480,7 +480,11 @@ bool any_control_plane(const MemberReports& members) {
 std::string render_summary(const agent::ClusterStatus& status, Colour colour) {
     const std::string verdict = verdict_painted(status, colour) + ": ";
     if (status.phase == Phase::unknown) return verdict + "no agent answers\n";
-    if (status.phase == Phase::paused) return verdict + "members and data are kept\n";
+    if (status.phase == Phase::paused) {
+        const bool is_lost =
+            std::ranges::count(status.problems, Topic::parked, &Finding::topic) > 0;
+        return verdict + (is_lost ? "no replica runs\n" : "members and data are kept\n");
+    }
     // Its members serve reads, which would look as if all were well.
     if (is_closed_by_migration(status))
         return verdict + "closed by a migration; it refuses writes\n";
