@@ -287,8 +287,14 @@ class Adoption : public Lifecycle {
 TEST_F(Adoption, KeepsItsMembersAndPasswordThenHealsAndGoesBack) {
     run_former({});
     const std::string before = member_list();
+    Words in_empty_folder = cluster().plugin({"adopt", "plan", "q"});
+    const TempDir folder;
+    in_empty_folder.insert(in_empty_folder.begin(), {"env", "--chdir", folder.path()});
+    EXPECT_EQ(run(in_empty_folder).status, 0);
+    EXPECT_TRUE(std::filesystem::is_empty(folder.path()));
     adopt();
     EXPECT_EQ(member_list(), before);
+    EXPECT_THAT(cluster().set_aside(2), testing::Contains(HasSubstr("before-adoption")));
     lose_a_volume();
     roll_back();
     expect_clients_lost_nothing();
@@ -429,6 +435,7 @@ TEST_F(LongAdoption, IsNotNeededForANewClusterWhichGetsItsPasswordAndABackup) {
     cluster().await("authentication", [&] {
         return run(etcdctl({"auth", "status"})).out.find("Status: true") != std::string::npos;
     });
+    EXPECT_THAT(member_list(), HasSubstr("https://q-1.q-headless"));
     cluster().await("a current backup", [&] {
         const Json all =
             Json::parse(run(cluster().plugin({"status", "--output", "json"})).out, nullptr, false);

@@ -135,7 +135,7 @@ TEST_F(Api, AnAgentKilledWhileTheServerIsDownComesBack) {
 
 // Another holder takes the lease for a while. Repairs wait until it has expired.
 TEST_F(Api, TheLeaseIsStolen) {
-    form();
+    form(without_record_policy());
     const std::string id = cluster().member_id(2);
     cluster().delete_pod_and_claim(2);  // the lease exists from the first repair on
     cluster().await_replaced(2, id);
@@ -186,7 +186,7 @@ TEST_F(Api, TheRecordIsDeleted) {
 }
 
 TEST_F(Api, TheRecordIsPutBackToAnOlderState) {
-    form();
+    form(without_record_policy());
     const std::string old = cluster().must_kubectl(
         {"get", "configmap", "q-record", "--output", "jsonpath={.data.record\\.json}"});
     const std::string id = cluster().member_id(2);
@@ -205,7 +205,7 @@ TEST_F(Api, TheRecordIsPutBackToAnOlderState) {
 // Every program with the right to update ConfigMaps can do this. Each of these entries alone would
 // stop an etcd, or have its data set aside.
 TEST_F(Api, TheRecordIsForged) {
-    form();
+    form(without_record_policy());
     const Words ids = cluster().member_ids(3);
     const auto stored = [&] {
         return Json::parse(cluster().must_kubectl(

@@ -239,6 +239,29 @@ TEST_F(LongBackup, IsTurnedOnAndOffWithoutRestartingAPod) {
     EXPECT_EQ(cluster().restarts(0), 0);
 }
 
+TEST_F(LongBackup, ABeginningFromItIsNotRepeatedWhenTheVolumeIsLostAgain) {
+    install({.replicas = 1,
+             .set = with_shared_volume(
+                 {"quorate.backup.continuous=true", "quorate.backup.store=file:///backup"})});
+    make_claim("ReadWriteMany");
+    cluster().await_steady(1);
+    etcdctl({"put", "greeting", "hello"});
+    await_backup();
+    cluster().empty_volumes();
+    cluster().upgrade(
+        {"quorate.backup.continuous=false", "quorate.beginFrom.store=file:///backup"});
+    cluster().scale(1);
+    cluster().await_steady(1);
+    EXPECT_EQ(etcdctl({"get", "greeting"}), "greeting\nhello\n");
+    const Epoch restored = cluster().record().epoch;
+
+    cluster().empty_volumes();
+    cluster().scale(1);
+    await_printed("^(parked)");
+    EXPECT_NE(cluster().logs(0).find("beginFrom: is not restored again"), std::string::npos);
+    EXPECT_EQ(cluster().record().epoch, restored);
+}
+
 // In every third round the record outlives the volumes.
 TEST_F(LongBackup, ABeginningFromItEndsByItselfWhereverAnAgentIsKilled) {
     install({.set = with_shared_volume(
@@ -254,6 +277,7 @@ TEST_F(LongBackup, ABeginningFromItEndsByItselfWhereverAnAgentIsKilled) {
     for (RandomKills kills(cluster()); kills.needs_round(); ++round) {
         cluster().empty_volumes();
         if (round % 3 != 0) cluster().delete_record();
+        cluster().must_kubectl({"annotate", "secret/q-etcd-certs", "quorate/begun-from-"});
         const OperationId former = kills.last_operation();
         cluster().scale(3);
         kills.disturb_operation_after(former);

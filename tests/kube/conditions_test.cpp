@@ -35,7 +35,7 @@ struct Conditions : Lifecycle {
 };
 
 TEST_F(Conditions, FollowADeletedClaim) {
-    form();
+    form(without_record_policy());
     for (const int ordinal : {0, 1, 2})
         wait_for("Member", ordinal);
     delete_pod_and_claim(2);

@@ -29,7 +29,7 @@ TEST_F(Forming, AReleaseInstalledAgainOverItsClaimsGoesOn) {
     const Words ids = cluster().member_ids(3);
     const Lineage lineage = cluster().record().lineage;
     cluster().uninstall();
-    cluster().install();
+    cluster().install_over_its_data();
     cluster().await_steady(3);
     EXPECT_EQ(cluster().member_ids(3), ids);
     EXPECT_EQ(cluster().record().lineage, lineage);

@@ -136,7 +136,7 @@ TEST_F(Restarts, AgentsOfAReleaseThatIsUninstalledEndByThemselves) {
         const std::string text = log->until_end();
         EXPECT_NE(text.find("exit: asked to stop"), std::string::npos) << text;
     }
-    cluster().install();
+    cluster().install_over_its_data();
     cluster().await_steady(3);
     expect_epoch_one();
 }

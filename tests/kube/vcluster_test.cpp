@@ -28,7 +28,7 @@ struct InVCluster : Lifecycle {
     }
 
     // As `vcluster restore` makes it: with the sidecars and the first claim, and without labels.
-    void start_restore_pod(const Words& etcdctl) {
+    void start_restore_pod(const std::string& script) {
         const Json statefulset =
             Json::parse(cluster().must_kubectl({"get", "statefulset", "q", "--output=json"}));
         Json spec = statefulset["spec"]["template"]["spec"];
@@ -39,13 +39,44 @@ struct InVCluster : Lifecycle {
         Json& container = spec["containers"][0];
         for (const char* probe : {"startupProbe", "readinessProbe", "livenessProbe"})
             container.erase(probe);
-        container["args"] = etcdctl;
+        container["args"] = Words{script};
         const TempDir dir;
         std::ofstream(dir / "pod.json") << Json{{"apiVersion", "v1"},
                                                 {"kind", "Pod"},
                                                 {"metadata", {{"name", "restore"}}},
                                                 {"spec", spec}};
         cluster().must_kubectl({"create", "--filename", dir / "pod.json"});
+    }
+    void run_restore_pod(const std::string& script) {
+        start_restore_pod(script);
+        cluster().must_kubectl(
+            {"wait", "pod/restore", "--for=jsonpath={.status.phase}=Succeeded", "--timeout=10m"});
+        cluster().must_kubectl({"delete", "pod", "restore"});
+    }
+    void pause_and_delete_claims(Words claims) {
+        cluster().scale(0);
+        cluster().await_no_pods();
+        claims.insert(claims.begin(), {"delete", "pvc"});
+        cluster().must_kubectl(claims);
+    }
+
+    std::string ca() {
+        return cluster().must_kubectl({"get", "secret/q-etcd-certs", "--output=jsonpath={.data}"});
+    }
+    // As `vcluster delete` and `vcluster create` do it. Then runs the printed command of this
+    // choice.
+    void install_again_and_choose(const std::string& choice) {
+        cluster().uninstall();
+        cluster().must_kubectl({"delete", "pvc", "data-q-0"});
+        cluster().install();
+        const std::string command =
+            "kubectl --namespace " + cluster().space() +
+            " annotate --overwrite statefulset q quorate/former-data=" + choice;
+        await_in_status(command);
+        for (const int i : {0, 1, 2})
+            EXPECT_TRUE(cluster().status(i).is_null()) << "the agent of replica " << i << " runs";
+        ASSERT_EQ(run({"sh", "-c", command}).status, 0);
+        cluster().await_steady(3);
     }
 };
 
@@ -101,11 +132,32 @@ TEST_F(InVCluster, NoEmptyClusterBeginsForOneThatRanOnAnotherStore) {
     cluster().await_steady(1);
 }
 
+TEST_F(InVCluster, TheNextOfThatNameBeginsEmptyWithAnotherCaIfAPersonSaysSo) {
+    install({.is_in_vcluster = true}).await_steady(3);
+    cluster().etcdctl(0, {"put", "/shop/a", "secret"});
+    const std::string former_ca = ca();
+    const std::filesystem::path vclusters_pki = cluster().volume(1).parent_path() / "pki";
+    std::filesystem::create_directory(vclusters_pki);
+    install_again_and_choose("set-aside");
+    EXPECT_EQ(cluster().etcdctl(1, {"get", "/shop/a"}), "");
+    EXPECT_NE(ca(), former_ca);
+    EXPECT_FALSE(std::filesystem::exists(vclusters_pki));
+    EXPECT_THAT(cluster().set_aside(1),
+                testing::Contains(testing::HasSubstr("former-installation")));
+}
+
+TEST_F(InVCluster, TheNextOfThatNameGetsTheDataIfAPersonSaysSo) {
+    install({.is_in_vcluster = true}).await_steady(3);
+    cluster().etcdctl(0, {"put", "/shop/a", "kept"});
+    install_again_and_choose("keep");
+    EXPECT_EQ(cluster().etcdctl(0, {"get", "/shop/a"}), "/shop/a\nkept\n");
+}
+
 TEST_F(InVCluster, StatusNamesTheRecordThatADeletedVirtualClusterHasLeft) {
     install({.replicas = 1, .is_in_vcluster = true}).await_steady(1);
     cluster().end();
     cluster().must_kubectl({"delete", "pvc", "data-q-0"});
-    cluster().install();
+    cluster().install_over_its_data();
     await_in_status("may be left from an earlier installation");
 }
 
@@ -126,19 +178,40 @@ TEST_F(InVCluster, ThePodOfARestoreWritesToTheFirstVolume) {
     cluster().scale(0);
     cluster().await_no_pods();
     cluster().must_kubectl({"delete", "pvc", "data-q-1", "data-q-2"});
-    start_restore_pod({"put", "/shop/b", "restored"});
-    cluster().must_kubectl(
-        {"wait", "pod/restore", "--for=jsonpath={.status.phase}=Succeeded", "--timeout=10m"});
-    cluster().must_kubectl({"delete", "pod", "restore"});
+    run_restore_pod("etcdctl put /shop/b restored");
     cluster().scale(3);
     cluster().await_steady(3);
     EXPECT_EQ(cluster().etcdctl(2, {"get", "--prefix", "/shop/", "--print-value-only"}),
               "before\nrestored\n");
 }
 
+TEST_F(InVCluster, AfterACompleteLossOnlyAFinishedRestoreServes) {
+    install({.is_in_vcluster = true}).await_steady(3);
+    pause_and_delete_claims({"data-q-0", "data-q-1", "data-q-2"});
+    EXPECT_THAT(printed_status(), testing::HasSubstr("no PersistentVolumeClaim has the data"));
+    EXPECT_THAT(printed_status(), testing::Not(testing::HasSubstr("data are kept")));
+    const auto restore = [&](const std::string& script) {
+        pause_and_delete_claims({"data-q-1", "data-q-2"});
+        run_restore_pod(script);
+        cluster().scale(3);
+    };
+    cluster().scale(3);
+    cluster().await("the last pod", [&] { return !cluster().status(2).is_null(); });
+    restore("etcdctl put /shop/a partial");
+    await_in_status("parked");
+    EXPECT_THAT(cluster().set_aside(0),
+                testing::Contains(testing::HasSubstr("unfinished-restore")));
+
+    restore(R"(answer=$(etcdctl put /shop/b restored --write-out=json)
+        revision=${answer#*\"revision\":}; etcdctl compact ${revision%%,*})");
+    cluster().await_steady(3);
+    EXPECT_EQ(cluster().etcdctl(2, {"get", "--prefix", "/shop/", "--print-value-only"}),
+              "restored\n");
+}
+
 TEST_F(InVCluster, ThePodOfARestoreLeavesARunningClusterAlone) {
     install({.replicas = 1, .is_in_vcluster = true}).await_steady(1);
-    start_restore_pod({"put", "/shop/b", "restored"});
+    start_restore_pod("etcdctl put /shop/b restored");
     cluster().await("the refusal", [&] {
         return cluster()
                    .kubectl({"logs", "restore", "--container=quorate"})

@@ -55,6 +55,9 @@ test('local_backup', executable('local_backup_test', 'core/rules/local_backup_te
 test('former_store', executable('former_store_test', 'core/rules/former_store_test.cpp',
   include_directories: root, dependencies: gtest_main), suite: ['unit', 'short'])
 
+test('pod_start', executable('pod_start_test', 'core/rules/pod_start_test.cpp',
+  include_directories: root, link_with: core_rules, dependencies: gtest_main), suite: ['unit', 'short'])
+
 test('replay', executable('replay_test', 'replay/replay_test.cpp',
   include_directories: root, link_with: replay_lib, dependencies: gtest_main), suite: ['unit', 'short'])
 

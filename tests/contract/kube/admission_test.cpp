@@ -1,4 +1,4 @@
-// The chart's ValidatingAdmissionPolicy from tests/golden/chart/monitored.yaml on a real API
+// The chart's ValidatingAdmissionPolicy for the record on a real API
 // server: which requests it refuses, and from which accounts.
 #include <gtest/gtest.h>
 
@@ -6,7 +6,6 @@
 
 #include "tests/contract/kube/api_server.hpp"
 #include "tests/support/environment.hpp"
-#include "tests/support/text_of.hpp"
 
 namespace quorate::kube {
 namespace {
@@ -44,23 +43,21 @@ bool is_refused(const std::string& user, const Words& words) {
            std::string::npos;
 }
 
-std::string policy_of_the_chart() {
-    const std::string golden = quorate::test::text_of(quorate::test::variable("QUORATE_ROOT") +
-                                                      "/tests/golden/chart/monitored.yaml");
-    std::string policy;
-    for (std::size_t at = 0; at != std::string::npos;) {
-        const std::size_t end = golden.find("\n---\n", at + 1);
-        const std::string object = golden.substr(at, end - at);
-        if (object.find("\nkind: ValidatingAdmissionPolicy") != std::string::npos) policy += object;
-        at = end;
-    }
-    return policy;
+std::string policy_of_the_chart(const std::string& values) {
+    using quorate::test::variable;
+    return quorate::test::run(
+               {variable("QUORATE_KUBE_DIR") + "/helm/helm", "template", "q",
+                variable("QUORATE_ROOT") + "/deploy/chart", "--namespace=ns",
+                "--kube-version=1.33.0", "--show-only=templates/admissionpolicy.yaml",
+                "--set=controlPlane.statefulSet.highAvailability.replicas=1" + values})
+        .out;
 }
 
 TEST(AdmissionPolicy, OnlyAgentsWriteTheRecordAndTheLease) {
     if (ApiServer::program().empty()) GTEST_SKIP() << test::no_api_server;
     const quorate::test::TempDir dir;
-    std::ofstream(dir / "policy.yaml") << policy_of_the_chart();
+    std::ofstream(dir / "policy.yaml")
+        << policy_of_the_chart(",quorate.admissionPolicy.enabled=true");
     std::ofstream(dir / "lease.yaml")
         << "{apiVersion: coordination.k8s.io/v1, kind: Lease, metadata: {name: q-authority}}";
     expect_done(person, {"create", "namespace", "ns"});
@@ -83,6 +80,20 @@ TEST(AdmissionPolicy, OnlyAgentsWriteTheRecordAndTheLease) {
     expect_done(person, delete_record);
     expect_done(agents, {"create", "configmap", "q-record"});
     expect_done(controllers, delete_record);
+
+    // By default a tool may restore both objects, but not put an older record over the present one.
+    std::ofstream(dir / "policy.yaml") << policy_of_the_chart("");
+    expect_done(person, {"apply", "--filename", dir / "policy.yaml"});
+    EXPECT_TRUE(quorate::test::eventually([&] { return !is_refused(operators, take_authority); }));
+    expect_done(operators, {"create", "configmap", "q-record", "--from-literal=record.json=new"});
+    expect_done(operators, write_record);
+    const Words put_back{"patch", "configmap/q-record", "--patch", "data: {record.json: old}"};
+    for (const char* user : {operators, person})
+        EXPECT_TRUE(is_refused(user, put_back)) << user;
+    expect_done(agents, put_back);
+    expect_done(operators, {"create", "--filename", dir / "lease.yaml"});
+    EXPECT_TRUE(is_refused(operators,
+                           {"patch", "lease/q-authority", "--patch", "spec: {holderIdentity: x}"}));
 }
 
 }  // namespace

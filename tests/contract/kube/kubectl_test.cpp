@@ -62,10 +62,12 @@ class KubectlQuorate : public testing::Test {
         return ran.out;
     }
     // A StatefulSet with the fields of the chart that the plugin reads.
-    void make_statefulset(const std::string& name, const std::string& component = "agent") {
-        const Json labels = {{"app.kubernetes.io/name", "quorate"},
-                             {"app.kubernetes.io/instance", name},
-                             {"app.kubernetes.io/component", component}};
+    void make_statefulset(const std::string& name, const std::string& component = "agent",
+                          const std::string& app = "") {
+        Json labels = {{"app.kubernetes.io/name", "quorate"},
+                       {"app.kubernetes.io/instance", name},
+                       {"app.kubernetes.io/component", component}};
+        if (!app.empty()) labels["app"] = app;
         const Json object = {
             {"apiVersion", "apps/v1"},
             {"kind", "StatefulSet"},
@@ -352,6 +354,43 @@ TEST_F(KubectlQuorate, PauseRemembersHowManyResumeStarts) {
     EXPECT_FALSE(statefulset("one")["metadata"]
                      .value("annotations", Json::object())
                      .contains("quorate/replicas-before-pause"));
+}
+
+struct EndedVClusterRestore : KubectlQuorate {
+    void leave_marks(const std::string& replicas) {
+        make_statefulset("one", "agent", "vcluster");
+        must_kubectl({"scale", "statefulset/one", "--replicas", replicas});
+        must_kubectl({"annotate", "statefulset/one", "loft.sh/restoring=true",
+                      "loft.sh/paused-replicas=3", "loft.sh/paused-date=today"});
+    }
+    void expect_resumed() {
+        EXPECT_EQ(quorate({"resume", "one"}).err, "");
+        EXPECT_EQ(statefulset("one")["spec"]["replicas"], 3);
+        EXPECT_THAT(statefulset("one")["metadata"]["annotations"].dump(),
+                    testing::Not(HasSubstr("loft.sh")));
+    }
+};
+
+TEST_F(EndedVClusterRestore, LeavesNoMarkAfterResume) {
+    leave_marks("0");
+    expect_resumed();
+}
+
+TEST_F(EndedVClusterRestore, IsNamedByStatusAfterAnotherToolHasScaledUp) {
+    leave_marks("3");
+    EXPECT_THAT(quorate({"status"}).out,
+                AllOf(HasSubstr("for paused"), HasSubstr("kubectl quorate resume one")));
+    expect_resumed();
+}
+
+TEST_F(EndedVClusterRestore, IsNotResumedWhileItsPodHasTheFirstVolume) {
+    leave_marks("0");
+    must_kubectl({"create", "serviceaccount", "default"});
+    must_kubectl({"run", "restore", "--image=none", "--labels=app=vcluster-snapshot",
+                  R"(--overrides={"spec": {"volumes": [{"name": "data",)"
+                  R"("persistentVolumeClaim": {"claimName": "data-one-0"}}]}})"});
+    EXPECT_THAT(quorate({"resume", "one"}).err, HasSubstr("kubectl delete pod restore"));
+    EXPECT_EQ(statefulset("one")["spec"]["replicas"], 0);
 }
 
 TEST_F(KubectlQuorate, PauseAndResumeWorkWhileTheControllerReportsPods) {

@@ -123,6 +123,40 @@ class Release : public testing::Test {
     quorate::test::TempDir dir;
 };
 
+// --- The peers of the chart etcd
+// ------------------------------------------------------------------
+
+struct EtcdPeers : Release {
+    Ran install(const std::string& values = "") const {
+        return run({"helm", "upgrade", "--install", "q", variable("QUORATE_ROOT") + "/deploy/etcd",
+                    "--set", "fullnameOverride=q,auth.rbac.create=false" + values});
+    }
+    bool have_tls() const {
+        return object("statefulsets", "q").at("spec").dump().find("https://0.0.0.0:2380") !=
+               std::string::npos;
+    }
+    void expect_kept(bool tls) const {
+        EXPECT_EQ(install().status, 0);
+        EXPECT_EQ(have_tls(), tls) << "after an upgrade";
+        await("persistentvolumeclaims", "data-q-0", "/kind", "PersistentVolumeClaim");
+        must({"helm", "uninstall", "q", "--wait"});
+        EXPECT_EQ(install().status, 0);
+        EXPECT_EQ(have_tls(), tls) << "over the claims of the former release";
+    }
+};
+
+TEST_F(EtcdPeers, OfANewClusterGetTlsAndKeepIt) {
+    ASSERT_EQ(install().status, 0);
+    EXPECT_TRUE(have_tls());
+    expect_kept(true);
+}
+
+TEST_F(EtcdPeers, OfAPlainClusterStayPlain) {
+    ASSERT_EQ(install(",quorate.peerTls=false").status, 0);
+    EXPECT_THAT(install(",quorate.peerTls=true").err, HasSubstr("it cannot change"));
+    expect_kept(false);
+}
+
 // --- The agents' rights --------------------------------------------------------------------------
 
 struct AgentsRights : Release {

@@ -107,6 +107,12 @@ void Cluster::install() const {
     must_helm(helm_command("install", space_, options_, options_.set));
 }
 
+void Cluster::install_over_its_data() const {
+    install();
+    if (options_.is_in_vcluster)
+        must_kubectl({"annotate", "statefulset/q", "quorate/former-data=keep"});
+}
+
 void Cluster::apply_rendered() const {
     const fs::path file = programs_ / "rendered.yaml";
     std::ofstream(file) << must_helm(helm_command("template", space_, options_, set_));

@@ -87,9 +87,10 @@ class Cluster {
     void delete_record() const;            // and the lease
     void upgrade(const Words& set) const;  // helm upgrade with these KEY=VALUE as well
     void change_chart(const std::string& chart, const Words& set) const;  // keeps no values
-    void install() const;    // again, with the existing claims
-    void end() const;        // returns when pods and release are gone; claims stay
-    void uninstall() const;  // only `helm uninstall`, as a person does it
+    void install() const;                // again, with the existing claims
+    void install_over_its_data() const;  // in vCluster's pods, a person must choose that
+    void end() const;                    // returns when pods and release are gone; claims stay
+    void uninstall() const;              // only `helm uninstall`, as a person does it
 
     std::unique_ptr<etcd::Client> client(int ordinal) const;
     e2e::Writer::Clients clients(int replicas) const;

@@ -11,6 +11,13 @@
 
 namespace quorate::kube_e2e {
 
+// For a case that changes the record or the Lease. The pods of vCluster have no such policy.
+inline Cluster::Options without_record_policy() {
+    Cluster::Options options;
+    if (!options.is_in_vcluster) options.set = {"quorate.admissionPolicy.protectRecord=false"};
+    return options;
+}
+
 class Lifecycle : public testing::Test {
   protected:
     void SetUp() override;
