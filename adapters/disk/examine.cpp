@@ -14,6 +14,7 @@
 #include "adapters/disk/bbolt.hpp"
 #include "adapters/disk/file.hpp"
 #include "adapters/disk/identity.hpp"
+#include "adapters/disk/owners_disks.hpp"
 #include "adapters/disk/separate_wal.hpp"
 #include "adapters/disk/snap.hpp"
 #include "adapters/disk/volume.hpp"
@@ -352,6 +353,7 @@ Result<void> examine_etcd(const fs::path& data_directory, DiskReport& report, co
 
 Result<DiskReport> examine(const Volume& volume) {
     return guarded(volume.root, [&]() -> Result<DiskReport> {
+        QUORATE_TRY(check_owners_disks(volume));
         QUORATE_TRY(link_separate_wal(volume));
         return examine_volume(volume);
     });

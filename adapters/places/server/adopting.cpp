@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "adapters/base/random.hpp"
+#include "adapters/disk/owners_disks.hpp"
 #include "adapters/etcd/url.hpp"
 #include "adapters/machine/home.hpp"
 #include "adapters/places/machine/generations.hpp"
@@ -170,7 +171,10 @@ Result<void> prepare_adopted_volume(const machine::Layout& layout, const agent::
     QUORATE_TRY(note_start_of_unit(layout, etcd));
     const std::filesystem::path volume = layout.replica(server.self.replica);
     QUORATE_TRY(point_link(volume / "etcd", etcd.data_directory()));
-    return point_link(volume / "wal", etcd.wal_directory());
+    QUORATE_TRY(point_link(volume / "wal", etcd.wal_directory()));
+    // A full disk must not keep the member from starting. The next start tries again.
+    std::ignore = disk::note_owners_disks({volume});
+    return {};
 }
 
 }  // namespace quorate::servers

@@ -1,6 +1,7 @@
 disk_tests = executable('disk',
   'move_in_test.cpp', 'separate_wal_test.cpp', 'bbolt_test.cpp', 'before_upgrade_test.cpp', 'damage_test.cpp', 'files.cpp', 'fuzz_test.cpp',
   'membership_test.cpp', 'report_test.cpp', 'set_aside_test.cpp', 'stamp_test.cpp', 'wal_test.cpp', 'witness.cpp',
+  'owners_disks_test.cpp',
   include_directories: root, override_options: together,
   link_with: [adapters_disk, test_etcd],
   dependencies: [gtest_main_optimized, gmock, threads])
