@@ -66,6 +66,12 @@ bool is_from_before_others_joined(const Proposal& proposal, const GrowthCounts& 
             (has_one_server && proposal.state.admissions < other.admissions));
 }
 
+bool is_behind_memory(const Proposal& proposal, const GrowthCounts& remembered) {
+    const bool has_one_acceptor = proposal.acceptors.size() == 1 && proposal.former.empty();
+    return is_from_before_others_joined(proposal, remembered) ||
+           (has_one_acceptor && proposal.rank.give_ups < remembered.give_ups);
+}
+
 AcceptorSet wanted_acceptors(const AcceptorSet& current, const SharedState& state,
                              const Writer& writer) {
     AcceptorSet wanted = current;

@@ -45,12 +45,16 @@ struct GrowthCounts {
     std::uint64_t give_ups = 0;
     std::uint64_t reconfigurations = 0;
     std::uint64_t admissions = 0;
+    bool operator==(const GrowthCounts&) const = default;
 };
 GrowthCounts growth_of(const Proposal& proposal);
 
 // A server whose disk went back to when it was the only acceptor is a quorum by itself, and can
 // reach any rank. Only these counters show that its proposals do not continue the others'.
 bool is_from_before_others_joined(const Proposal& proposal, const GrowthCounts& other);
+// The same for the counters of a chosen proposal that the server itself has kept on another disk.
+// Unlike those of another server, these cannot be of the other side of a give-up.
+bool is_behind_memory(const Proposal& proposal, const GrowthCounts& remembered);
 
 // The agent that writes.
 struct Writer {

@@ -75,6 +75,11 @@ std::vector<Ordinal> Participant::missing() const {
     return silent_in(*acceptor_.accepted, acceptors_in_reach());
 }
 
+bool Participant::went_back() const {
+    return !is_confirmed_ && acceptor_.accepted &&
+           is_behind_memory(*acceptor_.accepted, remembered_);
+}
+
 // Without a quorum nothing is known to be chosen. The Accept repeats one that was sent before.
 std::optional<Message> Participant::newest_list() const {
     if (is_confirmed_) return Chosen{*known_};
@@ -237,7 +242,7 @@ void Participant::expire_requests() {
 // A proposal that was accepted and never reported as chosen may have been chosen all the same: its
 // proposer may have acted on it and died.
 bool Participant::upkeep_is_due() const {
-    if (now_ < upkeep_at_ || !quorum_is_in_reach()) return false;
+    if (now_ < upkeep_at_ || !quorum_is_in_reach() || went_back()) return false;
     if (!is_confirmed_) return true;
     if (known_->rank < acceptor_.accepted->rank) return now_ >= accepted_at_ + upkeep_period;
     // Only a chosen proposal ends the promises of a lock-out that has failed.
@@ -256,8 +261,8 @@ bool Participant::step() {
             return true;
         }
         // Agents of a minority would only overtake each other's rounds, and a give-up's round.
-        if (!quorum_is_in_reach() &&
-            !std::holds_alternative<GiveUpAcceptors>(requests_.front().change)) {
+        const bool gives_up = std::holds_alternative<GiveUpAcceptors>(requests_.front().change);
+        if (went_back() || (!quorum_is_in_reach() && !gives_up)) {
             give_up(no_quorum);
             return true;
         }

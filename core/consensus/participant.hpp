@@ -92,6 +92,9 @@ class Participant {
     std::vector<Ordinal> missing() const;
     // For a server that does not know this one's key; nullopt: nothing is accepted here.
     std::optional<Message> newest_list() const;
+    // The acceptor is a quorum by itself only because its volume went back (note_memory()). No
+    // round begins until another agent has sent a later proposal.
+    bool went_back() const;
     Instant wake_at() const { return wake_at_; }
 
     // Requests are carried out one after the other.
@@ -100,6 +103,8 @@ class Participant {
     Ready wake(Instant now);
     // The member of this replica, while it serves; otherwise 0. Counts from the next call on.
     void note_voter(MemberId voter) { voter_ = voter; }
+    // Of the last chosen proposal with other servers, as it is kept outside of the volume.
+    void note_memory(const GrowthCounts& remembered) { remembered_ = remembered; }
 
   private:
     struct Round {
@@ -155,6 +160,7 @@ class Participant {
     Instant runs_since_;  // without a pause in which it could have missed a poll
     Instant now_;
     MemberId voter_;
+    GrowthCounts remembered_;
 
     std::optional<Proposal> known_;  // chosen, and without former acceptors
     bool is_confirmed_ = false;

@@ -35,6 +35,9 @@ class Group {
         fresh.note_voter(MemberId{o + 1});
         participants_.insert_or_assign(o, std::move(fresh));
     }
+    void remember(std::uint32_t o, const GrowthCounts& counts) {
+        participants_.at(o).note_memory(counts);
+    }
     void wipe(std::uint32_t o) {
         synced_[o] = Acceptor{{Ordinal{o}, AcceptorId{below(UINT64_MAX)}}, {}, {}};
         restart(o);
@@ -305,6 +308,35 @@ TEST_F(ThreeAcceptors, FollowAGiveUpThoughTheLostOnesHaveWrittenMore) {
     const auto taken_over = group.at(0).state()->record;
     cut_off(0);
     EXPECT_EQ(group.at(1).state()->record, taken_over);
+}
+
+TEST(Participant, WaitsForTheOthersThatItRemembersAfterItsVolumeWentBack) {
+    Group group;
+    group.run_for(seconds(3));
+    group.ask(0, AdmitServer{"a", ServerId{1}, {}});
+    const Acceptor alone = group.at(0).acceptor();
+    group.ask(0, AdmitServer{"b", ServerId{2}, {}});
+    group.ask(0, AdmitServer{"c", ServerId{3}, {}});
+    group.form();
+    const GrowthCounts remembered = growth_of(group.at(0).chosen());
+
+    group.cut_off = 0b1;
+    group.roll_back(0, alone);
+    group.remember(0, remembered);
+    group.run_for(seconds(30));
+    EXPECT_TRUE(std::holds_alternative<Refused>(group.ask(0, GiveUpAcceptors{})));
+    ASSERT_EQ(group.at(0).state(), nullptr);
+
+    group.cut_off = 0;
+    group.run_for(seconds(5));
+    ASSERT_NE(group.at(0).state(), nullptr);
+    EXPECT_EQ(group.at(0).state()->servers.size(), 3U);
+}
+
+TEST(Participant, IsBehindItsMemoryOfAGiveUpButNotOfItself) {
+    const Proposal alone = *founding_acceptor({Ordinal{0}, AcceptorId{1}}, Desired{1}).accepted;
+    EXPECT_FALSE(is_behind_memory(alone, growth_of(alone)));
+    EXPECT_TRUE(is_behind_memory(alone, {.give_ups = 1}));
 }
 
 TEST(Participant, FollowsNoCopyFromWhenOneServerWasAlone) {
