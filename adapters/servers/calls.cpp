@@ -95,9 +95,14 @@ std::string names_of_servers(const consensus::SharedState& state,
 }
 
 std::string advertised_client_url(const machine::Layout& layout, Ordinal self) {
+    return flag_of_running_etcd(layout, self, "advertise-client-urls");
+}
+
+std::string flag_of_running_etcd(const machine::Layout& layout, Ordinal self,
+                                 const std::string& name) {
     const auto etcd = process::running_process(layout.etcd_pid(self));
     if (!etcd) return "";
-    constexpr std::string_view flag = "--advertise-client-urls=";
+    const std::string flag = "--" + name + "=";
     std::ifstream arguments("/proc/" + std::to_string(etcd->pid()) + "/cmdline");
     for (std::string argument; std::getline(arguments, argument, '\0');)
         if (argument.starts_with(flag)) return argument.substr(flag.size());

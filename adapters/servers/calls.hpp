@@ -43,6 +43,9 @@ Result<consensus::ServerView> ask_view(const machine::Layout& layout,
 // What the running etcd has put into the member list for clients. It cannot change that without a
 // restart. Empty: none runs.
 std::string advertised_client_url(const machine::Layout& layout, Ordinal self);
+// The same for any flag that Quorate sets. `name` has no dashes before it.
+std::string flag_of_running_etcd(const machine::Layout& layout, Ordinal self,
+                                 const std::string& name);
 
 // ---- at a door
 

@@ -13,6 +13,7 @@
 #include "adapters/json/unknown_fields.hpp"
 #include "adapters/peer/trust.hpp"
 #include "adapters/servers/network.hpp"
+#include "adapters/servers/other_servers.hpp"
 #include "core/base/limits.hpp"
 #include "core/consensus/lock_out.hpp"
 #include "core/wire/consensus.hpp"
@@ -272,6 +273,7 @@ Result<void> write_membership(const Membership& membership) {
 }
 
 Result<void> forget_membership(const std::filesystem::path& config_dir) {
+    QUORATE_TRY(write_others(config_dir, std::nullopt));
     return config_dir.empty() ? Result<void>() : remove_tree(membership_file(config_dir));
 }
 

@@ -23,6 +23,8 @@ constexpr std::size_t token_characters_min = 8;  // different ones
 constexpr std::string_view cluster_prefix = "quorate-";
 constexpr std::size_t cluster_digits = 12;
 constexpr std::size_t secret_digits = 32;
+// Each of the 72 grants costs an HMAC of the packet, and a stranger may send one.
+constexpr std::size_t tried_packet_size_max = 16 << 10;
 
 std::string random_digits(std::size_t count) {
     const std::array<std::uint64_t, 2> bits{random_number(), random_number()};
@@ -72,12 +74,17 @@ Token new_token(const std::string& cluster) {
     return {cluster + "." + random_digits(secret_digits), cluster};
 }
 
-Token short_lived_token(const std::string& long_lived, const std::string& cluster, Instant ends) {
-    const std::int64_t whole = ends.us / seconds(1).us;
+Token short_lived_token(const std::string& long_lived, const std::string& cluster,
+                        const Grant& grant) {
+    const std::int64_t whole = grant.ends.us / seconds(1).us;
     const std::string end = std::to_string(whole);
-    const std::string secret =
-        hex_of(hmac_sha256(long_lived, "token " + end)).substr(0, secret_digits);
-    return {cluster + "." + secret + "." + end, cluster, Instant{} + seconds(whole)};
+    std::string purpose = "token " + end;
+    if (grant.machines != 0)
+        purpose += " for " + std::to_string(grant.machines) + " by " +
+                   std::to_string(grant.printed_by.value);
+    const std::string secret = hex_of(hmac_sha256(long_lived, purpose)).substr(0, secret_digits);
+    return {cluster + "." + secret + "." + end, cluster, Instant{} + seconds(whole),
+            grant.machines};
 }
 
 consensus::Proven prove(const Token& token, const consensus::Packet& packet,
@@ -97,10 +104,19 @@ std::optional<Token> token_of(const consensus::Proven& request, const std::strin
     if (long_lived.empty() || request.token_ends < Instant{}) return std::nullopt;
     const Token token = request.token_ends == Instant{}
                             ? Token{long_lived, cluster}
-                            : short_lived_token(long_lived, cluster, request.token_ends);
+                            : short_lived_token(long_lived, cluster, {request.token_ends});
     // An end within the first second would be rounded to "never".
-    const bool is_exact = token.ends == request.token_ends;
-    return is_exact && is_proven(request, token) ? std::optional(token) : std::nullopt;
+    if (token.ends != request.token_ends) return std::nullopt;
+    if (is_proven(request, token)) return token;
+    if (token.ends == Instant{} || request.packet.size() > tried_packet_size_max)
+        return std::nullopt;
+    for (Grant grant{token.ends, 1}; grant.machines <= token_machines_max; ++grant.machines)
+        for (grant.printed_by = {}; grant.printed_by.value < limits::replicas_max;
+             ++grant.printed_by.value)
+            if (Token tried = short_lived_token(long_lived, cluster, grant);
+                is_proven(request, tried))
+                return tried;
+    return std::nullopt;
 }
 
 }  // namespace quorate::servers

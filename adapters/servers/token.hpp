@@ -2,7 +2,10 @@
 // is never sent; each side shows an HMAC with it.
 //
 //     CLUSTER.SECRET        long-lived; a person may choose any other text instead
-//     CLUSTER.SECRET.END    short-lived; any server derives it from the long-lived one and END
+//     CLUSTER.SECRET.END    short-lived; any server derives it from the long-lived one and its
+//     Grant
+//
+// Of the Grant, only END is in the text and in a request. A server finds the rest by trying each.
 #pragma once
 
 #include <optional>
@@ -10,6 +13,7 @@
 #include <string_view>
 
 #include "adapters/base/result.hpp"
+#include "core/base/limits.hpp"
 #include "core/consensus/protocol.hpp"
 
 namespace quorate::servers {
@@ -18,6 +22,17 @@ struct Token {
     std::string text;
     std::string cluster = {};  // empty: a person has chosen the text
     Instant ends = {};         // wall time; 0: never
+    // Only where the token is derived: how many machines it admits (token_uses.hpp); 0: any number.
+    std::uint32_t machines = 0;
+};
+
+inline constexpr std::uint32_t token_machines_max = limits::replicas_max - 1;
+
+// What a short-lived token is made for. Equal grants give equal tokens.
+struct Grant {
+    Instant ends;                // rounded down to a second
+    std::uint32_t machines = 0;  // 0: any number, as earlier releases have printed it
+    Ordinal printed_by = {};
 };
 
 // Refused: it is too short or too uniform to be safe, or is no single word. `where` names it in the
@@ -27,8 +42,8 @@ Result<Token> parse_token(const std::string& text, const std::string& where);
 std::string new_cluster_name();
 bool is_cluster_name(std::string_view text);
 Token new_token(const std::string& cluster);
-// `ends` is rounded down to a second.
-Token short_lived_token(const std::string& long_lived, const std::string& cluster, Instant ends);
+Token short_lived_token(const std::string& long_lived, const std::string& cluster,
+                        const Grant& grant);
 
 // `answers`: the proof of the request that this packet answers; empty for a request.
 consensus::Proven prove(const Token& token, const consensus::Packet& packet,

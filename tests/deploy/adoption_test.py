@@ -525,7 +525,7 @@ class PlainCluster(WithOwnersEtcd):
         self.await_steady()
 
     def test_a_member_without_data_is_given_back_stopped_and_adopted_after_its_repair(self):
-        others = printed_command(self.adopt([self.a, self.b]))
+        self.adopt([self.a, self.b])
         self.b.must(f"rm -rf {DATA}/member; kill -KILL $(pgrep --exact etcd)")
         until("the advice", lambda: "adopt undo" in self.b.attempt("quorate status").stdout)
         self.assertIn("it is stopped", self.b.must("quorate adopt undo"))
@@ -533,8 +533,8 @@ class PlainCluster(WithOwnersEtcd):
         until("the new member", lambda: self.d.attempt(
             self.client_settings + "etcdctl member add pg_b --peer-urls http://b:2380").returncode == 0)
         self.b.must("sed -i s/=new/=existing/ /etc/default/etcd; systemctl start etcd")
-        token = re.search(r"--token \S+", others).group(0)
         for server in (self.b, self.c):
+            token = join_token_of(self.a)
             server.must(printed_command(server.must("quorate adopt plan")).replace("--token TOKEN", token))
         self.await_steady()
 

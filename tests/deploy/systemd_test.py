@@ -339,6 +339,22 @@ class InstalledServers(WithMachines):
         self.c.must(re.search(r"quorate server install .*", self.a.must("quorate token create")).group())
         self.await_voters("abc")
 
+    def test_a_new_bind_is_in_force_when_install_returns_or_is_refused(self):
+        def listeners():
+            listed = self.b.must("ss --listening --tcp --numeric --no-header 'sport >= :2379 and sport <= :2383'")
+            return {line.split()[3].rsplit(":", 1)[0] for line in listed.splitlines()}
+        install, before = f"quorate server install --bind {ADDRESSES['b']}", listeners()
+        self.c.must("systemctl stop quorate")
+        until("the loss of c", lambda: "2 of 3" in self.b.attempt("quorate status").stdout)
+        self.assertIn("nothing was changed", self.b.attempt(install).stderr)
+        self.assertEqual(listeners(), before)
+        self.c.must("systemctl start quorate; quorate wait")
+        self.b.must("quorate wait; " + install)
+        self.assertEqual(listeners(), {ADDRESSES["b"]})
+        etcd = self.b.pid_of("etcd")
+        self.b.must(install)
+        self.assertEqual(self.b.pid_of("etcd"), etcd)
+
     def test_a_newer_package_restarts_the_agent_and_not_etcd(self):
         for _ in range(2):
             etcd, agent = self.b.pid_of("etcd"), self.b.pid_of("agent")

@@ -7,7 +7,10 @@
 #include "adapters/base/scratch.hpp"
 #include "adapters/base/set_aside.hpp"
 #include "adapters/clock/clock.hpp"
+#include "adapters/kubeadm/shared_settings.hpp"
 #include "adapters/machine/home.hpp"
+#include "adapters/migration/state.hpp"
+#include "adapters/places/machine/backup_setup.hpp"
 #include "adapters/process/recorded_process.hpp"
 #include "adapters/servers/hosts_file.hpp"
 #include "adapters/servers/local_files.hpp"
@@ -40,6 +43,39 @@ bool has_own_disk(const machine::Layout& layout, const std::filesystem::path& vo
            std::filesystem::is_symlink(volume / "etcd", unreadable);
 }
 
+// It is in the entry that is moved last, so it outlasts a crash among the earlier steps.
+std::filesystem::path confirmation_mark(const machine::Layout& layout) {
+    return layout.cluster() / "removal-confirmed";
+}
+
+// The acceptor has all shared files. It goes first, and a command that is repeated then asks no
+// other server with a token that is gone. The CA goes last, since it identifies these secrets.
+Result<void> erase_secrets_in(const machine::Layout& layout) {
+    const std::filesystem::path before_conversion = layout.cluster() / "format-1";
+    for (const std::filesystem::path& path :
+         {layout.acceptor(), layout.token(), layout.server_key(), before_conversion,
+          kubeadm::settings_file(layout), migration::MigrationFiles(layout.cluster()).request(),
+          backup_credentials_directory(layout), layout.root() / "clients", layout.pki()}) {
+        QUORATE_TRY(remove_tree(path.string() + ".tmp"));  // of an interrupted replace_file()
+        QUORATE_TRY(remove_tree(path));
+    }
+    return {};
+}
+
+// The machine may have left the same cluster before, on its own.
+Result<void> erase_secrets(const machine::Layout& layout) {
+    const auto key_of_ca = [](const machine::Layout& server) {
+        return read_file(server.pki() / "ca.key").value_or(std::nullopt);
+    };
+    const auto key = key_of_ca(layout);
+    const std::vector<std::string> names = QUORATE_TRY(names_in(former_servers(layout)));
+    for (const std::string& name : names)
+        if (const machine::Layout former(former_servers(layout) / name);
+            key && key_of_ca(former) == key)
+            QUORATE_TRY(erase_secrets_in(former));
+    return erase_secrets_in(layout);
+}
+
 enum class AsideReason { unfinished, removed };
 
 // The next agent of a volume that stays finds out whether its data is current.
@@ -47,6 +83,7 @@ Result<std::filesystem::path> set_entries_aside(const machine::Layout& layout, A
     const std::string reason = why == AsideReason::removed ? "removed" : "unfinished";
     delete_abandoned_scratch(layout.root());
     QUORATE_TRY(remove_tree(reserve_in(layout.root())));
+    if (present(confirmation_mark(layout))) QUORATE_TRY(erase_secrets(layout));
     std::vector<std::string> names = QUORATE_TRY(entries_of_server(layout));
     std::erase_if(names, [&](const std::string& name) {
         return layout.is_of_up() && name.starts_with("replica-") &&
@@ -100,6 +137,20 @@ Result<void> fill_directory(const machine::Layout& layout, const WriteDirectory&
         if (present(scratch / name))
             QUORATE_TRY(move_durably(scratch / name, layout.root() / name));
     return {};
+}
+
+Result<void> confirm_removal(const machine::Layout& layout) {
+    if (present(confirmation_mark(layout))) return {};
+    return replace_file(
+        confirmation_mark(layout),
+        "The cluster has gone on without this server, so its secrets are erased.\n");
+}
+
+bool keeps_former_secrets(const machine::Layout& layout) {
+    const auto names = names_in(former_servers(layout)).value_or(std::vector<std::string>());
+    return std::ranges::any_of(names, [&](const std::string& name) {
+        return present(machine::Layout(former_servers(layout) / name).pki());
+    });
 }
 
 Result<void> mark_as_removed(const machine::Layout& layout) {

@@ -35,6 +35,12 @@ using WriteDirectory = std::function<Result<void>(const machine::Layout&)>;
 // `fill` writes the files of a new server to a temporary directory. They are then moved in place.
 Result<void> fill_directory(const machine::Layout& layout, const WriteDirectory& fill);
 
+// Notes that other servers go on with the cluster, and have its secrets. From then on this server's
+// copies are erased when its data is set aside. Without this note they may be the only ones.
+Result<void> confirm_removal(const machine::Layout& layout);
+// Whether a folder of former_servers() has secrets.
+bool keeps_former_secrets(const machine::Layout& layout);
+
 // From now on no server starts here unless a person asks for that. A running one stops.
 Result<void> mark_as_removed(const machine::Layout& layout);
 bool is_marked_as_removed(const machine::Layout& layout);

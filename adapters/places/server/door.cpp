@@ -10,6 +10,7 @@
 #include "adapters/etcd/url.hpp"
 #include "adapters/places/machine/generations.hpp"
 #include "adapters/places/server/agent_keeper.hpp"
+#include "adapters/places/server/shared_files.hpp"
 #include "adapters/questions/agent_socket.hpp"
 #include "core/consensus/set_claim.hpp"
 #include "core/wire/consensus.hpp"
@@ -347,11 +348,12 @@ void Door::answer_stranger(const http::Call& call, const http::Respond& respond)
                                           "; run quorate token create on any server"}});
     const std::string certificate = peer::certificate_shown(call.tls);
     if (certificate.empty()) return send({consensus::JoinReply{"this machine has shown no key"}});
-    check_applicant(*joining, {pki::server_key_in(certificate), token_revision},
-                    std::string(call.address),
-                    [this, send, certificate, id = joining->id](const consensus::JoinReply& reply) {
-                        send({for_applicant(reply, id, certificate)});
-                    });
+    check_applicant(
+        *joining,
+        {*token, {pki::server_key_in(certificate), token_revision}, std::string(call.address)},
+        [this, send, certificate, id = joining->id](const consensus::JoinReply& reply) {
+            send({for_applicant(reply, id, certificate)});
+        });
 }
 
 // The shared state has all secrets. A token alone does not get it: the caller must be in the list,
@@ -370,38 +372,73 @@ consensus::JoinReply Door::for_applicant(consensus::JoinReply reply, consensus::
     return reply;
 }
 
-void Door::check_applicant(const consensus::JoinRequest& request,
-                           const consensus::Credentials& credentials, const std::string& seen_at,
+void Door::check_applicant(const consensus::JoinRequest& request, const Proof& proof,
                            const Reply& reply) {
-    const auto address = as_address(request.address.empty() ? seen_at : request.address);
+    const auto address = as_address(request.address.empty() ? proof.seen_at : request.address);
     if (!address || !consensus::is_server_name(request.name))
         return reply({"the name or the address of this machine cannot be used"});
+    // A token that is used up must not even show a setting, or have ports tried.
+    if (const auto state = replication_.view().state)
+        if (const auto usable = with_token_use(
+                *state, proof.token, {request.name, proof.seen_at, request.id}, clock::wall());
+            !usable)
+            return reply({usable.error().what});
     const auto kept = machine::kept_setup(layout_);
     if (!kept) return reply({text_of(kept.error()), request.is_unattended});
     if (auto agree = check_settings_agree(request.settings, *kept); !agree)
         return reply({agree.error().what});
 
-    const consensus::Applicant applicant{request.name,          request.id, *address, request.etcd,
-                                         request.is_unattended, credentials};
+    const consensus::Applicant applicant{
+        request.name, request.id, *address, request.etcd, request.is_unattended, proof.credentials};
     const Span limit = kept->choices.policy.unresponsive_after;
     const auto fitted = fit_to_adopted_members(layout_, replication_.view(), request);
     if (!fitted)
         return reply({fitted.error().what, fitted.error().kind == FailureKind::unavailable});
-    std::optional<consensus::SetClaim> handover = *fitted;
-    if (handover) handover->credentials = credentials;
+    const std::optional<consensus::SetClaim>& handover = *fitted;
     // A member that is given back needs none of its ports.
     const bool stays = !handover || handover->claim == VolumeClaim::adopting;
-    tasks_.run([this, reply, limit, applicant, handover, stays, member = request.member,
+    tasks_.run([this, reply, limit, applicant, proof, handover, stays, member = request.member,
                 view = replication_.view()] {
         std::string refusal = member ? wrong_peer_host(*member, options_) : "";
         if (stays && refusal.empty())
             refusal = closed_way_to(applicant.address, layout_, options_, view);
-        return std::function<void()>([this, reply, limit, applicant, handover, refusal] {
+        return std::function<void()>([this, reply, limit, applicant, proof, handover, refusal] {
             if (!refusal.empty()) return reply({refusal, applicant.is_unattended});
-            if (handover) return set_claim(*handover, applicant.address, reply);
-            admit(applicant, limit, reply);
+            if (!handover) return admit(applicant, proof, limit, reply);
+            use_token(
+                applicant, proof, reply,
+                [this, handover, applicant, reply](const consensus::Credentials& credentials) {
+                    consensus::SetClaim change = *handover;
+                    change.credentials = credentials;
+                    set_claim(change, applicant.address, reply);
+                });
         });
     });
+}
+
+// The admission that follows is refused if the shared files have changed in any other way since the
+// token was checked. The applicant then asks again.
+void Door::use_token(const consensus::Applicant& applicant, const Proof& proof, const Reply& reply,
+                     const WithCredentials& then) {
+    if (proof.token.machines == 0) return then(proof.credentials);
+    const auto state = replication_.view().state;
+    if (!state || proof.credentials.token_revision != state->files_revision)
+        return reply({"the cluster's token may just have changed", true});
+    const auto files = with_token_use(*state, proof.token,
+                                      {applicant.name, proof.seen_at, applicant.id}, clock::wall());
+    if (!files) return reply({files.error().what});
+    if (*files == state->files) return then(proof.credentials);
+    machine::SharedTexts texts;
+    for (const auto& [name, text] : *files)
+        texts[name] = text;
+    if (const auto fits = shared_files_of(texts); !fits) return reply({text_of(fits.error())});
+    const consensus::Credentials afterwards{proof.credentials.key, state->files_revision + 1};
+    replication_.submit(consensus::WriteFiles{state->files_revision, *files}, admission_deadline,
+                        [reply, then, afterwards](const consensus::ChangeReply& ended) {
+                            if (const auto after = state_after(ended); !after)
+                                return reply({after.error().what, true});
+                            then(afterwards);
+                        });
 }
 
 void Door::set_claim(const consensus::SetClaim& change, const std::string& address,
@@ -417,7 +454,7 @@ void Door::set_claim(const consensus::SetClaim& change, const std::string& addre
     replication_.submit(change, admission_deadline, handed);
 }
 
-void Door::admit(const consensus::Applicant& applicant, Span unresponsive_after,
+void Door::admit(const consensus::Applicant& applicant, const Proof& proof, Span unresponsive_after,
                  const Reply& reply) {
     const consensus::ServerView view = replication_.view();
     // The applicant asks again, because no person restarts a server that has a new disk.
@@ -429,7 +466,16 @@ void Door::admit(const consensus::Applicant& applicant, Span unresponsive_after,
                                      unresponsive_after, clock::since_boot());
     if (const auto* refusal = std::get_if<consensus::AdmissionRefusal>(&plan))
         return reply({refusal->text, refusal->is_passing});
+    use_token(applicant, proof, reply,
+              [this, plan, applicant, reply](const consensus::Credentials& credentials) {
+                  auto change = std::get<consensus::AdmitServer>(plan);
+                  change.credentials = credentials;
+                  submit_admission(change, applicant, reply);
+              });
+}
 
+void Door::submit_admission(const consensus::AdmitServer& change,
+                            const consensus::Applicant& applicant, const Reply& reply) {
     const auto admitted = [this, applicant, reply](const consensus::ChangeReply& ended) {
         const auto state = state_after(ended);
         if (!state) return reply({state.error().what, state.error().kind != FailureKind::refused});
@@ -440,7 +486,7 @@ void Door::admit(const consensus::Applicant& applicant, Span unresponsive_after,
                           " joins as replica " + std::to_string(listed->replica.value));
         reply({"", false, replication_.chosen(), replication_.contacts().addresses()});
     };
-    replication_.submit(std::get<consensus::AdmitServer>(plan), admission_deadline, admitted);
+    replication_.submit(change, admission_deadline, admitted);
 }
 
 }  // namespace quorate::servers

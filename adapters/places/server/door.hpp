@@ -8,7 +8,7 @@
 
 #include "adapters/places/server/replication.hpp"
 #include "adapters/questions/door_line.hpp"
-#include "adapters/servers/token.hpp"
+#include "adapters/servers/token_uses.hpp"
 #include "core/consensus/joining.hpp"
 
 namespace quorate::servers {
@@ -29,6 +29,13 @@ class Door {
 
   private:
     using Reply = std::function<void(const consensus::JoinReply&)>;
+    // What a machine has proven, and where its connection comes from.
+    struct Proof {
+        Token token;
+        consensus::Credentials credentials;
+        std::string seen_at;
+    };
+    using WithCredentials = std::function<void(const consensus::Credentials&)>;
 
     Result<std::shared_ptr<ssl_ctx_st>> tls();
     void answer_here(const http::Call& call, const http::Respond& respond);
@@ -43,12 +50,16 @@ class Door {
     void answer_stranger(const http::Call& call, const http::Respond& respond);
     consensus::JoinReply for_applicant(consensus::JoinReply reply, consensus::ServerId id,
                                        const std::string& certificate) const;
-    void check_applicant(const consensus::JoinRequest& request,
-                         const consensus::Credentials& credentials, const std::string& seen_at,
+    void check_applicant(const consensus::JoinRequest& request, const Proof& proof,
                          const Reply& reply);
+    void use_token(const consensus::Applicant& applicant, const Proof& proof, const Reply& reply,
+                   const WithCredentials& then);
     void set_claim(const consensus::SetClaim& change, const std::string& address,
                    const Reply& reply);
-    void admit(const consensus::Applicant& applicant, Span unresponsive_after, const Reply& reply);
+    void admit(const consensus::Applicant& applicant, const Proof& proof, Span unresponsive_after,
+               const Reply& reply);
+    void submit_admission(const consensus::AdmitServer& change,
+                          const consensus::Applicant& applicant, const Reply& reply);
 
     Loop& loop_;
     const machine::Layout layout_;

@@ -290,6 +290,16 @@ bool rejoins_by_itself(const ServerStart& start, const consensus::StartFacts& fa
     return facts.was_a_server && !start.token;
 }
 
+// The remembered token is the newest that this server knew; an old command may have one that has
+// expired or is used up. In the first moments of a lock-out none is remembered.
+Token token_to_show(const std::optional<Token>& given, const std::string& remembered) {
+    if (remembered.empty()) return given.value_or(Token{});
+    const bool may_be_newer =
+        given && given->ends > clock::wall() &&
+        !token_of(prove(*given, {consensus::Hello{}}), remembered, given->cluster);
+    return may_be_newer ? *given : Token{remembered};
+}
+
 // One call of become_server() on a machine that is no server.
 class FirstStart {
   public:
@@ -603,12 +613,7 @@ Result<StartOutcome> become_server(const machine::Layout& layout, const ServerSt
         case StartVerdict::refuse_called:
             break;
     }
-    // The remembered token is the newest that this server knew; an old command may have expired.
-    // In the first moments of a lock-out there is none.
-    const Token token =
-        former && !former->token.empty() && !(start.token && start.token->ends > clock::wall())
-            ? Token{former->token}
-            : start.token.value_or(Token{});
+    const Token token = token_to_show(start.token, former ? former->token : "");
     if (token.text.empty() && !options.doors.empty())
         return refused(
             "needs --token or --token-file; quorate token create prints a token on any "

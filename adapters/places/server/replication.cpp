@@ -4,6 +4,9 @@
 
 #include "adapters/base/random.hpp"
 #include "adapters/clock/clock.hpp"
+#include "adapters/machine/home.hpp"
+#include "adapters/places/server/directory.hpp"
+#include "adapters/servers/token_uses.hpp"
 #include "core/base/limits.hpp"
 #include "core/consensus/lock_out.hpp"
 #include "core/wire/consensus.hpp"
@@ -18,6 +21,7 @@ constexpr Span sync_retry_period = seconds(2);
 // Longer than the pause between two polls.
 constexpr Span sighting_lasts = seconds(5);
 constexpr Span own_list_period = seconds(2);
+constexpr Span token_use_deadline = seconds(10);
 
 bool is_valid(const consensus::Greeting& greeting) {
     return greeting.server.replica.value < limits::replicas_max &&
@@ -39,6 +43,7 @@ Replication::Replication(Loop& loop, machine::Layout layout, const LocalServer& 
       options_(server.options),
       hooks_(std::move(hooks)),
       boot_(random_number()),
+      cluster_(machine::cluster_name(layout_)),
       contacts_(self_.replica, server.addresses, clock::since_boot()),
       has_met_a_split_(server.stands_alone),
       given_up_by_(server.given_up_by),
@@ -62,8 +67,43 @@ Result<void> Replication::load() {
     }
     QUORATE_TRY(write_key_list(layout_, *acceptor));
     participant_.emplace(std::move(*acceptor), random_number(), clock::since_boot());
+    recall_others();
     carry_out(participant_->wake(clock::since_boot()));
     return {};
+}
+
+// The file goes when a person gives those servers up, and a tool that manages /etc may delete it.
+void Replication::recall_others() {
+    remembered_ = read_others(options_.config_dir, cluster_);
+    if (!participant_) return;
+    participant_->note_memory(remembered_ ? remembered_->growth : consensus::GrowthCounts{});
+    if (remembered_ && participant_->went_back())
+        hooks_.warn(describe_awaited(*remembered_) + "; see quorate status");
+}
+
+void Replication::remember_others() {
+    auto others = others_in(cluster_, chosen(), self_.replica, contacts_.addresses());
+    if (options_.config_dir.empty() || others == remembered_) return;
+    // After a failure, recall_others() causes another attempt.
+    if (const auto written = write_others(options_.config_dir, others); !written)
+        hooks_.warn(text_of(written.error()));
+    remembered_ = std::move(others);
+}
+
+// After a conflict, the next probe of the member tries again.
+void Replication::close_token_use() {
+    if (state() == nullptr || is_closing_token_use_) return;
+    auto files = with_closed_token_use(*state(), self_.id);
+    if (!files) return;
+    is_closing_token_use_ = true;
+    submit(consensus::WriteFiles{state()->files_revision, std::move(*files)}, token_use_deadline,
+           [this](const consensus::ChangeReply&) { is_closing_token_use_ = false; });
+}
+
+// After a failure the server runs on, and learns of its removal again.
+void Replication::follow_removal() {
+    const auto confirmed = confirm_removal(layout_);
+    confirmed ? hooks_.removed() : hooks_.warn(text_of(confirmed.error()));
 }
 
 const consensus::SharedState* Replication::state() const {
@@ -112,6 +152,7 @@ void Replication::note_voter(MemberId voter) {
     if (!participant_) return;
     participant_->note_voter(voter);
     carry_out(participant_->wake(clock::since_boot()));
+    if (voter != MemberId{}) close_token_use();
 }
 
 Result<void> Replication::keep_key_list() {
@@ -143,9 +184,10 @@ void Replication::carry_out(consensus::Ready ready) {
 
     std::optional<consensus::SharedState> now_known;
     if (const consensus::SharedState* known = state()) {
-        if (was_removed(*known, self_)) hooks_.removed();
+        if (was_removed(*known, self_)) follow_removal();
         if (!is_desired(*known, given_up_by_.id)) given_up_by_ = {};
         contacts_.forget_unlisted(*known, clock::since_boot());
+        remember_others();
         if (!ready.ended.empty()) now_known = *known;
     }
     hooks_.changed();
@@ -208,13 +250,17 @@ void Replication::send(Ordinal to) {
 }
 
 // While a server is silent, tries the doors that a person has named. A name there may lead to a new
-// address. A copy of a machine asks its original.
+// address. A copy of a machine asks its original, and a server whose disk went back asks those that
+// it remembers.
 void Replication::seek() {
     const auto again = [this] { seek_timer_.set(seek_period, [this] { seek(); }); };
+    recall_others();
     const consensus::ServerView now = view();
     if (now.is_confirmed && now.answering.size() >= now.state->servers.size()) return again();
     std::vector<std::string> doors = is_a_copy() ? std::vector<std::string>() : options_.doors;
     if (may_be_a_copy()) doors.push_back(original_.address());
+    if (remembered_ && participant_ && participant_->went_back() && !is_a_copy())
+        doors.insert(doors.end(), remembered_->addresses.begin(), remembered_->addresses.end());
     tasks_.run([this, again, doors,
                 bytes = wire::encode({consensus::MessageBatch{greeting(), {}}})] {
         std::map<std::string, std::pair<Result<std::string>, OtherServer>> answers;
@@ -334,7 +380,7 @@ void Replication::take_receipt(const Result<std::string>& answer, const OtherSer
                 contacts_.learn_addresses(receipt->working, now);
             break;
         case consensus::Reception::removed:
-            if (removal_counts(receipt->from, own_side())) hooks_.removed();
+            if (removal_counts(receipt->from, own_side())) follow_removal();
             break;
         case consensus::Reception::duplicate: {
             const std::string* working = receipt->working.find(self_.replica);

@@ -14,6 +14,7 @@
 #include "adapters/base/warn.hpp"
 #include "adapters/servers/calls.hpp"
 #include "adapters/servers/local_files.hpp"
+#include "adapters/servers/other_servers.hpp"
 
 namespace quorate::servers {
 
@@ -68,6 +69,10 @@ class Replication {
 
     Result<void> load();
     void carry_out(consensus::Ready ready);
+    void recall_others();
+    void remember_others();
+    void close_token_use();
+    void follow_removal();
     void begin_again(const Failure& failure);
     std::vector<Ordinal> recipients() const;
     void enqueue(Ordinal to, const consensus::Message& message);
@@ -92,6 +97,7 @@ class Replication {
     const ServerOptions options_;
     const Hooks hooks_;
     const std::uint64_t boot_;
+    const std::string cluster_;  // its name
 
     std::optional<consensus::Participant> participant_;  // absent after a sync has failed
     std::vector<FileStamp> key_list_stamps_;
@@ -101,6 +107,8 @@ class Replication {
     consensus::OriginalMachine original_;
     Sighting other_side_;
     consensus::UnlistedCallers unlisted_;
+    std::optional<RememberedServers> remembered_;  // as on the disk
+    bool is_closing_token_use_ = false;
 
     std::map<consensus::RequestId, Ended> requests_;
     consensus::RequestId last_request_;

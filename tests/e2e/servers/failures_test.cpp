@@ -477,6 +477,7 @@ TEST_F(LongFailingServers, StaySplitFromACopyOfTheFounderFromWhenItWasAlone) {
 
     a.power_off();
     copy_disk(copy_of('a'), a.dir());
+    fs::remove_all(a.config_dir());  // as when the whole machine goes back
     a.set_link(false);
     // Each start makes its record newer, until that is ahead of the others'.
     for (int starts = 0; starts < 12; ++starts) {

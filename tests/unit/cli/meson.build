@@ -12,3 +12,6 @@ test('fleet', executable('fleet_test', 'fleet_test.cpp',
 
 test('pages', executable('pages_test', 'pages_test.cpp',
   include_directories: root, link_with: adapters_status, dependencies: gtest_main), suite: 'unit')
+
+test('tokens', executable('tokens_test', 'tokens_test.cpp', include_directories: root,
+  link_with: adapters_servers, dependencies: [gtest_main, gmock]), suite: ['unit'])

@@ -454,6 +454,7 @@ class MemberAdoption {
             warn(
                 "the other agents still take this member for adopted, and may replace it when it "
                 "is down; adopt it again, or run quorate adopt undo on their machines too");
+        if (released && knows_other_agents()) QUORATE_TRY(servers::confirm_removal(layout_));
         if (pod_) QUORATE_TRY(remove_pod_unit());
         if (present(layout_.root())) QUORATE_TRY(servers::set_stopped_server_aside(layout_));
         QUORATE_TRY(servers::unmark(layout_));

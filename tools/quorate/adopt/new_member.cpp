@@ -336,7 +336,7 @@ Result<void> add_member(const EtcdUnit& unit, const agent::OwnersAccess& access,
     if (!server.founds) return {};
     if (auto required = require_root_password(layout); !required)
         return failure_of(FailureCause::other, text_of(required.error()) + "; repeat the command");
-    QUORATE_TRY(print_invitation(layout, hours(1)));
+    QUORATE_TRY(print_invitation(layout, {}));
     return {};
 }
 

@@ -16,6 +16,7 @@
 #include "adapters/places/server/loopback.hpp"
 #include "adapters/places/server/shared_files.hpp"
 #include "adapters/questions/door_line.hpp"
+#include "adapters/servers/other_servers.hpp"
 #include "adapters/status/claims.hpp"
 #include "core/consensus/give_up.hpp"
 #include "core/rules/checkup/checkup.hpp"
@@ -118,6 +119,19 @@ Finding problem_of_given_up(const consensus::ServerView& view, const agent::Prom
                  typed({"server", "remove", as_word(name)}) +
                  ". Otherwise run this, and then join again",
              agent::verb_action({"server", "leave", "--alone"})}};
+}
+
+Finding problem_of_old_copy(const servers::RememberedServers& others) {
+    std::vector<std::string> give_up{"server", "give-up"};
+    give_up.insert(give_up.end(), others.names.begin(), others.names.end());
+    return {Topic::quorum,
+            {},
+            {},
+            servers::describe_awaited(others),
+            "keeps the data, starts no etcd here, and keeps calling those servers",
+            {"bring them back, or repair the network. Only if they are lost for good, and the "
+             "writes since the copy with them",
+             agent::verb_action(std::move(give_up))}};
 }
 
 // The last problem is the one to deal with first.
@@ -490,9 +504,11 @@ Result<ClusterStatus> ServerRemote::status() {
         add_problems_of_owners_files(layout(), local_.self.replica, status);
     else if (!local_.options.is_on_loopback)
         add_former_addresses(status);
+    const auto awaited = view->is_confirmed ? std::nullopt : servers::awaited_others(layout());
     if (const auto problem =
-            view->given_up_by
-                ? problem_of_given_up(*view, prompt(), layout())
+            view->given_up_by ? problem_of_given_up(*view, prompt(), layout())
+            : awaited
+                ? problem_of_old_copy(*awaited)
                 : problem_of_servers(*view, gone.empty() ? status.members : agent::MemberReports(),
                                      doubts(), layout().is_of_up())) {
         // The agents' advice needs a record that can be written.

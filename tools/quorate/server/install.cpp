@@ -11,8 +11,11 @@
 #include "adapters/places/server/directory.hpp"
 #include "adapters/places/server/server.hpp"
 #include "adapters/process/etcd_binary.hpp"
+#include "adapters/process/recorded_process.hpp"
+#include "adapters/questions/ask_status.hpp"
 #include "tools/quorate/places/server.hpp"
 #include "tools/quorate/remote/await.hpp"
+#include "tools/quorate/server/new_addresses.hpp"
 #include "tools/quorate/server/replacement.hpp"
 #include "tools/quorate/server/roster.hpp"
 #include "tools/quorate/systemd/service.hpp"
@@ -163,6 +166,28 @@ Result<void> start_service(const machine::Layout& layout, bool has_new_options) 
     return run_tool({"systemctl", "--no-block", "start", "quorate"});
 }
 
+// 0: none runs.
+pid_t running_agent(const machine::Layout& layout) {
+    const auto server = servers::read_local_server(layout);
+    if (!server) return 0;
+    const auto agent = process::running_process(layout.agent_pid(server->self.replica));
+    return agent ? agent->pid() : 0;
+}
+
+// A server starts its agent only after it has opened its port and issued its certificates.
+Result<void> await_next_agent(const machine::Layout& layout, pid_t former, Span timeout) {
+    const auto is_replaced = [&] {
+        const auto server = servers::read_local_server(layout);
+        const pid_t agent = running_agent(layout);
+        return server && agent != 0 && agent != former &&
+               agent::ask_status(layout, server->self.replica);
+    };
+    if (Polling(timeout, milliseconds(100)).until(is_replaced)) return {};
+    return failure_of(FailureCause::timed_out,
+                      "the server does not run with its new options yet; see " +
+                          ServerRemote(layout).command("status") + ", and repeat this command");
+}
+
 // A service that tries to join by itself holds the ports that this command needs.
 Result<servers::StartOutcome> join_in_place_of_service(const ServerArguments& arguments) {
     std::cout << "stopping the service to join in its place; after an interruption, repeat this "
@@ -241,12 +266,22 @@ Result<void> install_server(ServerArguments arguments) {
     QUORATE_TRY(as_input(check_installation(arguments, layout)));
     QUORATE_TRY(as_input(prepare_directories(layout)));
     arguments.options.config_dir = service_config_dir;
+    QUORATE_TRY(check_addresses_can_change(layout, arguments.options));
     const auto options_before = options_in(layout);
+    const pid_t agent_before = running_agent(layout);
     const auto outcome =
         QUORATE_TRY(awaits_rejoining(layout) && !has_server(layout) && present(unit_file)
                         ? join_in_place_of_service(arguments)
                         : start_server(arguments));
-    QUORATE_TRY(start_service(layout, options_in(layout) != options_before));
+    // An earlier command may have been killed after it had written the options.
+    const bool names_address =
+        !arguments.options.bind.empty() || !arguments.options.advertise.empty();
+    const bool needs_restart = names_address && etcd_has_former_addresses(layout);
+    const bool has_new_options = needs_restart || options_in(layout) != options_before;
+    QUORATE_TRY(start_service(layout, has_new_options));
+    if (needs_restart || (has_new_options && agent_before != 0))
+        QUORATE_TRY(await_next_agent(layout, agent_before, arguments.timeout));
+    if (needs_restart) QUORATE_TRY(restart_at_new_addresses(layout, arguments.timeout));
     if (outcome == servers::StartOutcome::joined)
         std::cout << "joining: this server copies the data, and then votes" << std::endl;
     QUORATE_TRY(await_vote(layout, arguments.timeout, "quorate"));
@@ -254,7 +289,7 @@ Result<void> install_server(ServerArguments arguments) {
     const bool has_founded =
         outcome == servers::StartOutcome::founded || began_with_former_store(arguments, layout);
     if (!has_founded || !arguments.options.doors.empty()) return {};
-    return print_invitation(layout, hours(1), QUORATE_TRY(options_for_other_members(arguments)));
+    return print_invitation(layout, {}, QUORATE_TRY(options_for_other_members(arguments)));
 }
 
 Result<void> uninstall_server(const machine::Layout& layout, Leaving leaving, Span timeout) {

@@ -8,6 +8,7 @@
 #include "adapters/places/server/directory.hpp"
 #include "adapters/places/server/server.hpp"
 #include "adapters/servers/network.hpp"
+#include "adapters/servers/other_servers.hpp"
 #include "core/consensus/give_up.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/places/server.hpp"
@@ -60,10 +61,28 @@ Result<void> await_set_aside(const machine::Layout& layout, Span timeout) {
     std::cout << "this server has left its cluster";
     if (const auto names = names_in(kept); !names || !names->empty())
         std::cout
-            << "; its data is in " << kept.string()
-            << "\nThat includes the token, the key of Quorate's CA and any keys of the backup; "
-               "delete it before you give the machine away";
+            << "; its data is in " << kept.string() << "\n"
+            << (servers::keeps_former_secrets(layout)
+                    ? "That includes a token, the key of Quorate's CA and any keys of the backup, "
+                      "since no other server is known to have them"
+                    : "The token, the keys and the backup's credentials are erased")
+            << "; delete the data before you give the machine away";
     std::cout << std::endl;
+    return {};
+}
+
+// The state of this server does not list them, so only its memory of them has to go.
+Result<void> give_up_remembered(const machine::Layout& layout,
+                                const servers::RememberedServers& awaited,
+                                const std::vector<std::string>& names) {
+    if (!std::ranges::is_permutation(names, awaited.names))
+        return failure_of(FailureCause::refusal,
+                          servers::describe_awaited(awaited) + "; name exactly those");
+    const servers::LocalServer server = QUORATE_TRY(servers::read_local_server(layout));
+    QUORATE_TRY(servers::write_others(server.options.config_dir, std::nullopt));
+    std::cout << "this server goes on alone with the data of its copy; make sure that the others "
+                 "are off, or that no client reaches them"
+              << std::endl;
     return {};
 }
 
@@ -133,7 +152,8 @@ Result<void> remove_server(const machine::Layout& layout, const std::string& nam
                       : " is removed, and sets its data aside when it learns of that: ")
               << servers::tolerance_of(static_cast<std::uint32_t>(left ? left->acceptors.size()
                                                                        : after->desired.size()))
-              << "\nIts files still open etcd's ports and the backup. If others may have them, run "
+              << "\nIt erases the cluster's secrets as soon as it reaches another server. If it "
+                 "stays off, or others may have copied its files, run "
               << target.command("lock-out", " --secrets") << std::endl;
     return {};
 }
@@ -168,6 +188,8 @@ Result<void> give_up_servers(const machine::Layout& layout, const std::vector<st
         return !now || !now->missing.empty() || majority_without_directory(layout, *now).empty();
     });
     const auto view = QUORATE_TRY(current_view(layout));
+    if (const auto awaited = view.is_confirmed ? std::nullopt : servers::awaited_others(layout))
+        return give_up_remembered(layout, *awaited, names);
     const consensus::SharedState& state = *view.state;
     consensus::GiveUpAcceptors give_up;
     for (const std::string& name : names) {

@@ -1,5 +1,6 @@
 #include "tools/quorate/server/start.hpp"
 
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <csignal>
@@ -237,6 +238,22 @@ std::string etcd_option_of(const machine::Layout& layout, const servers::LocalSe
     return "";
 }
 
+// Two commands in the same second would print the same token, and its machines would have to share
+// it. So each end is taken by a directory of that name. A full disk goes without one.
+Instant unused_token_end(const machine::Layout& layout, Span valid_for) {
+    const std::filesystem::path folder = layout.cluster() / "token-ends";
+    const std::int64_t now_s = clock::wall().us / seconds(1).us;
+    std::error_code ignored;
+    for (const std::string& name : names_in(folder).value_or(std::vector<std::string>()))
+        if (std::strtoll(name.c_str(), nullptr, 10) < now_s)
+            std::filesystem::remove(folder / name, ignored);
+    ::mkdir(folder.c_str(), S_IRWXU);
+    std::int64_t end_s = now_s + valid_for.us / seconds(1).us;
+    while (::mkdir((folder / std::to_string(end_s)).c_str(), S_IRWXU) != 0 && errno == EEXIST)
+        ++end_s;
+    return Instant{} + seconds(end_s);
+}
+
 // A new node gets all for its member with the shared state. Returns the release that it must run.
 Result<Version> share_member_template(const machine::Layout& layout,
                                       const agent::OwnersEtcd& etcd) {
@@ -330,8 +347,8 @@ Result<void> serve(ServerArguments arguments) {
     if (outcome == StartOutcome::founded) {
         print_now("founded the cluster " + cluster_name(layout));
         if (arguments.options.doors.empty())
-            if (auto invited = print_invitation(layout, hours(1),
-                                                QUORATE_TRY(options_for_other_members(arguments)));
+            if (auto invited =
+                    print_invitation(layout, {}, QUORATE_TRY(options_for_other_members(arguments)));
                 !invited)
                 warn(text_of(invited.error()));
     }
@@ -341,25 +358,32 @@ Result<void> serve(ServerArguments arguments) {
     return run_until_stopped(arguments, hosts_file);
 }
 
-Result<servers::Token> join_token_of(const machine::Layout& layout, Span valid_for) {
+Result<servers::Token> join_token_of(const machine::Layout& layout, const Invitation& invitation) {
     if (read_file(layout.token()).value_or(std::nullopt) == "")
         return failure_of(
             FailureCause::refusal,
             "no machine can join until a lock-out has replaced the token; see quorate status");
-    return servers::short_lived_token(QUORATE_TRY(read_password(layout.token())),
-                                      cluster_name(layout), clock::wall() + valid_for);
+    const std::string long_lived = QUORATE_TRY(read_password(layout.token()));
+    const servers::LocalServer server = QUORATE_TRY(servers::read_local_server(layout));
+    return servers::short_lived_token(
+        long_lived, cluster_name(layout),
+        {unused_token_end(layout, invitation.valid_for), invitation.machines, server.self.replica});
 }
 
-Result<void> print_invitation(const machine::Layout& layout, Span valid_for,
+Result<void> print_invitation(const machine::Layout& layout, const Invitation& invitation,
                               const std::string& options) {
     const servers::LocalServer server = QUORATE_TRY(servers::read_local_server(layout));
-    const servers::Token token = QUORATE_TRY(join_token_of(layout, valid_for));
+    const servers::Token token = QUORATE_TRY(join_token_of(layout, invitation));
+    const std::string limit = "The token admits " + std::to_string(invitation.machines) +
+                              (invitation.machines == 1 ? " machine" : " machines") +
+                              "; quorate token create prints another.\n";
     const std::string door = as_word(servers::url_of(
         servers::own_address(server), servers::Ports(server.options.port_base).door));
     if (server.options.is_adopted) {
         const auto accepted = servers::accepted_proposal(layout);
         if (accepted && is_adopting(accepted->state.record)) {
             std::cout
+                << limit
                 << "To adopt another member, add this to quorate adopt apply on its machine before "
                 << utc_text(token.ends) << ":\n  --token " << token.text << std::endl;
             return {};
@@ -372,6 +396,7 @@ Result<void> print_invitation(const machine::Layout& layout, Span valid_for,
             is_node ? "--etcd " + minor_text(QUORATE_TRY(share_member_template(layout, *etcd)))
                     : "--unit " + (etcd ? etcd->start().unit : "UNIT");
         std::cout
+            << limit
             << (is_node ? "To add a control-plane node, run this on it ahead of kubeadm join, and "
                           "before "
                         : "To add a new member, give its machine a unit for etcd, and run before ")
@@ -384,7 +409,8 @@ Result<void> print_invitation(const machine::Layout& layout, Span valid_for,
         std::cout << std::endl;
         return {};
     }
-    std::cout << "To add a server, run this on it before " << utc_text(token.ends) << ":\n  "
+    std::cout << limit << "To add a server, run this on it before " << utc_text(token.ends)
+              << ":\n  "
               << (is_installed(layout) ? "sudo quorate server install" : "quorate server")
               << " --server " << door << " --token " << token.text << etcd_option_of(layout, server)
               << options << std::endl;

@@ -45,10 +45,16 @@ Result<servers::StartOutcome> start_server(const ServerArguments& arguments);
 // `quorate server`. Returns when the server is stopped or removed.
 Result<void> serve(ServerArguments arguments);
 
-Result<servers::Token> join_token_of(const machine::Layout& layout, Span valid_for);
+struct Invitation {
+    Span valid_for = hours(1);
+    std::uint32_t machines = 2;  // with the founder they are three, of which one may fail
+};
+
+// Each call gives another token.
+Result<servers::Token> join_token_of(const machine::Layout& layout, const Invitation& invitation);
 // Prints the command with which another machine joins through this server until the token expires.
 // `options`: further ones for that command, each after a space.
-Result<void> print_invitation(const machine::Layout& layout, Span valid_for,
+Result<void> print_invitation(const machine::Layout& layout, const Invitation& invitation,
                               const std::string& options = "");
 
 // The path under which this program is installed; a newer one may be there later.

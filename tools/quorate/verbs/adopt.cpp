@@ -109,7 +109,13 @@ bool is_first_of_several(const AdoptArguments& arguments, const AdoptionRequest&
 }
 
 Result<void> print_command_for_others(const AdoptArguments& arguments) {
-    const auto token = QUORATE_TRY(join_token_of(directory_for_root(arguments.dir), hours(1)));
+    const machine::Layout layout = directory_for_root(arguments.dir);
+    const auto accepted = servers::accepted_proposal(layout);
+    std::uint32_t others = 0;
+    if (accepted)
+        for (const Ordinal replica : accepted->state.desired.ordinals())
+            if (!accepted->state.servers.contains(replica)) ++others;
+    const auto token = QUORATE_TRY(join_token_of(layout, {.machines = std::max(others, 1U)}));
     std::cout << "Within an hour, run this on the machine of each other member:\n  "
               << apply_command(arguments, arguments.token) << " --token " << token.text
               << std::endl;

@@ -16,6 +16,7 @@ constexpr Span token_life_max = hours(24) * 365;
 struct TokenArguments {
     std::string dir = default_dir();
     Duration ttl = "1h";
+    std::uint32_t machines = 1;
     std::string file;
 };
 
@@ -29,7 +30,7 @@ Result<void> create_token(const TokenArguments& arguments) {
         return bad_input("--ttl: " + arguments.ttl.text + " is not from 1s to 365d");
     const machine::Layout layout = home_at(arguments.dir);
     QUORATE_TRY(must_have_token(layout));
-    QUORATE_TRY(print_invitation(layout, arguments.ttl));
+    QUORATE_TRY(print_invitation(layout, {arguments.ttl, arguments.machines}));
     return {};
 }
 
@@ -64,6 +65,9 @@ void add_token(const Verb& program) {
     const Verb create =
         verb.add_verb("create", "prints a command with a short-lived token, for a new server");
     create.add_option("--ttl", arguments->ttl, "how long the token is valid").show_default();
+    create.add_option("--machines", arguments->machines, "how many machines the token admits")
+        .in_range(1U, servers::token_machines_max)
+        .show_default();
     create.runs([arguments] { return create_token(*arguments); });
     const Verb rotate = verb.add_verb("rotate", "replaces the long-lived token on all servers");
     rotate.add_option("--token-file", arguments->file, "file with the new one; default: random");
