@@ -160,14 +160,15 @@ Result<LogHash> read_log_hash(const std::filesystem::path& db) {
 }
 
 Result<Comparison> compare_content(const std::filesystem::path& snapshot,
-                                   const std::filesystem::path& today, AuthStep step) {
+                                   const std::filesystem::path& today, const AuthFacts& auth) {
     using enum KeyChange::What;
     KubeRoots roots;
     const auto then = QUORATE_TRY(live_records(snapshot, roots));
     const auto now = QUORATE_TRY(live_records(today, roots));
     const auto users_then = QUORATE_TRY(read_users(snapshot));
     const auto users_now = QUORATE_TRY(read_users(today));
-    const Users restored = after_step(users_then, step);
+    const Users restored =
+        after_step(keeps_todays_users(auth) ? users_now : users_then, auth_step(auth));
     Comparison comparison;
     comparison.users = compare_users(restored, users_now);
     comparison.authentication = restored.enabled;

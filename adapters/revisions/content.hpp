@@ -77,9 +77,8 @@ struct Comparison {
     std::set<std::string> k3s_tokens;
 };
 
-// `step`: that the restore takes. Takes 32 bytes of memory for each record of both.
+// `auth`: of the restore. Takes 32 bytes of memory for each record of both.
 Result<Comparison> compare_content(const std::filesystem::path& snapshot,
-                                   const std::filesystem::path& today,
-                                   AuthStep step = AuthStep::keep);
+                                   const std::filesystem::path& today, const AuthFacts& auth = {});
 
 }  // namespace quorate::revisions

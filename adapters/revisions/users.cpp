@@ -4,8 +4,10 @@
 #include <set>
 #include <string_view>
 
+#include "adapters/base/files.hpp"
 #include "adapters/disk/bbolt.hpp"
 #include "adapters/disk/bytes.hpp"
+#include "adapters/disk/file.hpp"
 #include "adapters/disk/proto_reader.hpp"
 #include "adapters/pki/pki.hpp"
 #include "adapters/revisions/record.hpp"
@@ -60,29 +62,86 @@ std::set<std::string> names_of_both(const std::map<std::string, std::string>& on
     return names;
 }
 
+void take_auth_record(Users& found, std::string_view bucket, const disk::DbRecord& record) {
+    if (bucket == "authUsers") found.users.emplace(record.key, record.value);
+    if (bucket == "authRoles") found.roles.emplace(record.key, record.value);
+    if (bucket != "auth") return;
+    if (record.key == "authEnabled") found.enabled = record.value == "\1";
+    if (record.key == "authRevision" && record.value.size() == 8)
+        found.revision = disk::load_be64(record.value);
+}
+
+// Reads small buckets until no commit of etcd has come between. `take` fills a `Found`.
+template <class Found, class Take>
+Result<Found> read_running_buckets(const std::filesystem::path& db,
+                                   std::initializer_list<std::string_view> buckets, Take take) {
+    constexpr int attempts_max = 1000;
+    auto file = QUORATE_TRY(disk::File::open(db));
+    for (int attempt = 0; attempt < attempts_max; ++attempt) {
+        Found found;
+        bool is_sound = true;
+        for (const std::string_view bucket : buckets) {
+            const auto read = disk::walk_running_db(
+                file, {.bucket = bucket},
+                [&](const disk::DbRecord& record) { take(found, bucket, record); });
+            if (!read) return tl::unexpected(read.error());
+            is_sound = is_sound && *read != disk::PartRead::overwritten;
+        }
+        if (is_sound) return found;
+    }
+    return unavailable("changes faster than it can be read", db);
+}
+
+bool share_a_member(const std::filesystem::path& one, const std::filesystem::path& other) {
+    const MemberKeys others = member_keys_in(other);
+    return std::ranges::any_of(member_keys_in(one),
+                               [&](const std::string& id) { return others.contains(id); });
+}
+
+AgentsUser agents_user_in(const Users& users) {
+    const auto own = users.users.find(pki::client_name);
+    if (own == users.users.end()) return AgentsUser::missing;
+    return fields_of_user(own->second).roles.contains(root_role) ? AgentsUser::root
+                                                                 : AgentsUser::without_root;
+}
+
 }  // namespace
 
 Result<Users> read_users(const std::filesystem::path& db) {
     Users found;
     QUORATE_TRY(disk::walk_db_without(db, "key", [&](const disk::DbRecord& record) {
-        if (record.bucket == "authUsers") found.users.emplace(record.key, record.value);
-        if (record.bucket == "authRoles") found.roles.emplace(record.key, record.value);
-        if (record.bucket != "auth") return;
-        if (record.key == "authEnabled") found.enabled = record.value == "\1";
-        if (record.key == "authRevision" && record.value.size() == 8)
-            found.revision = disk::load_be64(record.value);
+        take_auth_record(found, record.bucket, record);
     }));
     return found;
 }
 
-AuthFacts auth_facts(const Users& users) {
-    AuthFacts facts;
-    facts.enabled = users.enabled;
-    if (const auto own = users.users.find(pki::client_name); own != users.users.end())
-        facts.agents = fields_of_user(own->second).roles.contains(root_role)
-                           ? AgentsUser::root
-                           : AgentsUser::without_root;
-    return facts;
+Result<Users> read_running_users(const std::filesystem::path& db) {
+    return read_running_buckets<Users>(db, {"auth", "authUsers", "authRoles"}, take_auth_record);
+}
+
+MemberKeys member_keys_in(const std::filesystem::path& db) {
+    const auto take = [](MemberKeys& keys, std::string_view, const disk::DbRecord& record) {
+        keys.emplace(record.key);
+    };
+    return read_running_buckets<MemberKeys>(db, {"members", "members_removed"}, take)
+        .value_or(MemberKeys{});
+}
+
+Result<UsersOfRestore> read_users_of_restore(const std::filesystem::path& snapshot,
+                                             const std::filesystem::path& today) {
+    const Users of_data = QUORATE_TRY(read_users(snapshot));
+    const auto read = present(today) ? read_running_users(today) : Users{};
+    if (!read && read.error().kind == FailureKind::unavailable) return tl::unexpected(read.error());
+    const Users own = read.value_or(Users{});
+    return UsersOfRestore{
+        of_data,
+        own,
+        {.enabled = of_data.enabled,
+         .agents = agents_user_in(of_data),
+         .enabled_today = own.enabled,
+         .has_users_today = own.version() > 0,
+         .agents_today = agents_user_in(own),
+         .today_is_behind = of_data.version() > own.version() && share_a_member(snapshot, today)}};
 }
 
 Users after_step(Users users, AuthStep step) {
@@ -100,15 +159,16 @@ Users after_step(Users users, AuthStep step) {
     return users;
 }
 
-Result<void> take_auth_step(const std::filesystem::path& snapshot, AuthStep step) {
-    if (step == AuthStep::keep) return {};
-    const auto before = QUORATE_TRY(read_users(snapshot));
+Result<void> take_auth_step(const std::filesystem::path& snapshot, AuthStep step,
+                            const std::optional<Users>& kept) {
+    if (step == AuthStep::keep && !kept) return {};
+    const Users before = kept ? *kept : QUORATE_TRY(read_users(snapshot));
     const Users users = after_step(before, step);
     SnapshotWriter writer(snapshot);
     QUORATE_TRY(disk::walk_db(snapshot, [&](const disk::DbRecord& record) {
         if (record.bucket == "key")
             writer.add(record.key, record.value);
-        else
+        else if (record.bucket != "authUsers" && record.bucket != "authRoles")
             writer.keep(record);
     }));
     std::string revision;
@@ -118,6 +178,8 @@ Result<void> take_auth_step(const std::filesystem::path& snapshot, AuthStep step
     writer.keep({"auth", "authEnabled", std::string_view(users.enabled ? "\1" : "\0", 1)});
     for (const auto& [name, record] : users.users)
         writer.keep({"authUsers", name, record});
+    for (const auto& [name, record] : users.roles)
+        writer.keep({"authRoles", name, record});
     return writer.finish();
 }
 

@@ -13,6 +13,7 @@
 #include "adapters/disk/wal_commit.hpp"
 #include "adapters/pki/pki.hpp"
 #include "adapters/revisions/snapshot_writer.hpp"
+#include "adapters/revisions/users.hpp"
 #include "adapters/seed/private_etcd.hpp"
 
 namespace quorate::agent {
@@ -68,9 +69,10 @@ std::string alarm_request(std::uint64_t action, std::uint64_t member, std::uint6
 
 enum class Alarms { kept, dropped };
 
-// Returns the members that have an alarm in `db`.
-Result<std::set<std::uint64_t>> copy_as_snapshot(const fs::path& db, const fs::path& to,
-                                                 Alarms alarms) {
+// Returns the members that have an alarm in `db`. The snapshot has no member, but lists those of
+// `replay` as removed: by them a restore knows that the snapshot's users are the cluster's own.
+Result<std::set<std::uint64_t>> copy_as_snapshot(const LogReplay& replay, const fs::path& db,
+                                                 const fs::path& to, Alarms alarms) {
     revisions::SnapshotWriter writer(to);
     std::set<std::uint64_t> alarmed;
     const auto copy = [&](const disk::DbRecord& record) {
@@ -83,6 +85,8 @@ Result<std::set<std::uint64_t>> copy_as_snapshot(const fs::path& db, const fs::p
         writer.keep(record);
     };
     if (!db.empty()) QUORATE_TRY(disk::walk_db(db, copy));
+    for (const std::string& member : revisions::member_keys_in(replay.db))
+        writer.keep({"members_removed", member, "removed"});
     QUORATE_TRY(writer.finish());
     return alarmed;
 }
@@ -133,7 +137,7 @@ Result<bool> apply_in_private_etcd(const LogReplay& replay,
         return false;
     const Scratch applied(replay.scratch / "applied.db");
     const auto alarmed = QUORATE_TRY(
-        copy_as_snapshot(data / "member" / "snap" / "db", applied.path(), Alarms::dropped));
+        copy_as_snapshot(replay, data / "member" / "snap" / "db", applied.path(), Alarms::dropped));
     if (!alarmed.contains(end_marker)) return false;
     QUORATE_TRY(move_durably(applied.path(), snapshot));
     return true;
@@ -143,8 +147,8 @@ Result<bool> apply_in_private_etcd(const LogReplay& replay,
 
 Result<void> write_replayed_snapshot(LogReplay replay, const fs::path& to) {
     const bool has_entries = !replay.entries.empty();
-    const auto alarmed =
-        QUORATE_TRY(copy_as_snapshot(replay.db, to, has_entries ? Alarms::kept : Alarms::dropped));
+    const auto alarmed = QUORATE_TRY(
+        copy_as_snapshot(replay, replay.db, to, has_entries ? Alarms::kept : Alarms::dropped));
     if (!has_entries) return {};
     const auto requests = requests_to_apply(std::move(replay.entries), alarmed);
     for (int tries = 0; tries < replays_max; ++tries) {

@@ -180,7 +180,7 @@ Result<fs::path> restore_tool(const fs::path& etcd, Version version) {
 }
 
 Result<void> restore_snapshot(const fs::path& tool, const RestoredMember& member, Span deadline) {
-    QUORATE_TRY(revisions::take_auth_step(member.snapshot, member.auth));
+    QUORATE_TRY(revisions::take_auth_step(member.snapshot, member.auth, member.kept_users));
     process::Spec spec;
     spec.program = tool;
     spec.environment = environment();

@@ -12,6 +12,7 @@
 #include "adapters/base/result.hpp"
 #include "adapters/etcd/client.hpp"
 #include "adapters/revisions/compact.hpp"
+#include "adapters/revisions/users.hpp"
 #include "core/base/ids.hpp"
 #include "core/base/instant.hpp"
 #include "core/rules/backup/authentication.hpp"
@@ -57,8 +58,9 @@ struct RestoredMember {
     std::string name;
     std::string peer_url;
     std::string token;
-    AuthStep auth = AuthStep::keep;  // any other step writes `snapshot` anew
-    LogIndex reached = {};           // by the data that this member replaces
+    AuthStep auth = AuthStep::keep;                   // any other step writes `snapshot` anew
+    LogIndex reached = {};                            // by the data that this member replaces
+    std::optional<revisions::Users> kept_users = {};  // they replace those of `snapshot`
 };
 Result<void> restore_snapshot(const std::filesystem::path& tool, const RestoredMember& member,
                               Span deadline);

@@ -106,7 +106,7 @@ Result<void> make_restored_data(const PreparationJob& job, const RestorePaths& p
     const PrepareData& command = job.command;
     if (!job.is_beginning && command.keeps_revisions != source.facts.keeps_revisions)
         return refused("was uploaded for another kind of restore", source.facts.title);
-    const AuthStep auth = QUORATE_TRY(check_source(job.seed, source));
+    const AuthChange auth = QUORATE_TRY(check_source(job.seed, source));
     // A package manager may have replaced etcd and its tools since the agent checked their release.
     QUORATE_TRY(process::find_etcd(job.etcd));
     const fs::path tool = QUORATE_TRY(restore_tool(job.etcd, job.etcd_version));
@@ -117,8 +117,9 @@ Result<void> make_restored_data(const PreparationJob& job, const RestorePaths& p
                                 command.name,
                                 command.peer_url,
                                 command.token,
-                                auth,
-                                index_reached_on(job.seed.volume)};
+                                auth.step,
+                                index_reached_on(job.seed.volume),
+                                auth.kept};
     if (!source.facts.keeps_revisions) {
         const std::int64_t jump = revision_jump(clock::wall());
         const Revision served =

@@ -54,6 +54,7 @@ namespace fs = std::filesystem;
 
 constexpr const char* snapshot_file = "snapshot.db";
 constexpr const char* changes_file = "changes.db";
+constexpr const char* todays_db = "etcd/member/snap/db";
 constexpr const char* facts_file = "source.json";
 
 std::string in_mib(std::uint64_t size) { return std::to_string(size >> 20) + " MiB"; }
@@ -95,6 +96,14 @@ Result<void> clear_source(const fs::path& folder) {
     return {};
 }
 
+Result<revisions::UsersOfRestore> users_at(const Seed& seed, const fs::path& snapshot) {
+    auto users =
+        QUORATE_TRY(revisions::read_users_of_restore(snapshot, seed.volume.root / todays_db));
+    users.facts.tls = seed.tls;
+    users.facts.is_adopted = seed.is_adopted;
+    return users;
+}
+
 }  // namespace
 
 struct Staging::Folder {
@@ -134,7 +143,7 @@ fs::path Staging::changes() const { return folder_->path / changes_file; }
 Result<AuthStep> Staging::commit(const Seed& seed, const SourceFacts& facts,
                                  const std::vector<Loss>& losses) const {
     const StagedSource source{snapshot(), changes(), facts};
-    const AuthStep step = QUORATE_TRY(check_source(seed, source, losses));
+    const AuthStep step = QUORATE_TRY(check_source(seed, source, losses)).step;
     const std::string checksum = QUORATE_TRY(checksum_of(source));
     QUORATE_TRY(sync(source.snapshot));
     if (present(source.changes)) QUORATE_TRY(sync(source.changes));
@@ -176,15 +185,16 @@ Result<StagedSource> read_staged_source(const fs::path& folder) {
     return source;
 }
 
-Result<AuthStep> check_source(const Seed& seed, const StagedSource& source,
-                              std::vector<Loss> losses) {
-    const AuthFacts auth = QUORATE_TRY(auth_facts_at(seed, source.snapshot));
-    for (const Loss& loss : losses_of(auth))
-        losses.push_back(loss);
+Result<AuthChange> check_source(const Seed& seed, const StagedSource& source,
+                                std::vector<Loss> losses) {
+    auto users = QUORATE_TRY(users_at(seed, source.snapshot));
+    users.facts.is_migration = source.facts.keeps_revisions;
+    losses = losses_of(users.facts, std::move(losses));
     QUORATE_TRY(check_consent(losses, source.facts.accepted_losses, source.facts.title));
     QUORATE_TRY(source.facts.keeps_revisions ? check_fits(seed, source.snapshot)
                                              : check_size(seed, source.snapshot));
-    return auth_step(auth);
+    return AuthChange{auth_step(users.facts),
+                      keeps_todays_users(users.facts) ? std::optional(users.today) : std::nullopt};
 }
 
 Result<void> check_size(const Seed& seed, const fs::path& snapshot) {
@@ -198,13 +208,13 @@ Result<void> check_size(const Seed& seed, const fs::path& snapshot) {
     return check_fits(seed, without.path());
 }
 
+Result<revisions::Users> users_on(const disk::Volume& volume) {
+    return revisions::read_running_users(volume.root / todays_db);
+}
+
 Result<AuthFacts> auth_facts_at(const Seed& seed, const fs::path& snapshot) {
-    AuthFacts facts = revisions::auth_facts(QUORATE_TRY(revisions::read_users(snapshot)));
-    facts.tls = seed.tls;
-    facts.is_adopted = seed.is_adopted;
-    // A database that is missing or damaged has no authentication that could be kept.
-    const auto today = revisions::read_users(seed.volume.root / "etcd/member/snap/db");
-    facts.enabled_today = today && today->enabled;
+    AuthFacts facts = QUORATE_TRY(users_at(seed, snapshot)).facts;
+    facts.is_migration = true;
     return facts;
 }
 

@@ -14,11 +14,13 @@
 
 #include <filesystem>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "adapters/base/result.hpp"
 #include "adapters/disk/volume.hpp"
+#include "adapters/revisions/users.hpp"
 #include "core/base/ids.hpp"
 #include "core/rules/backup/authentication.hpp"
 #include "core/rules/backup/choice.hpp"
@@ -83,14 +85,22 @@ bool is_staged(const std::filesystem::path& folder);
 // Reads all of it. Refused: there is none, or it does not match its checksum.
 Result<StagedSource> read_staged_source(const std::filesystem::path& folder);
 
+// What a restore does to etcd's users.
+struct AuthChange {
+    AuthStep step = AuthStep::keep;
+    std::optional<revisions::Users> kept;  // today's; nullopt: those of the source are taken
+};
+
 // Refused: a loss, also of authentication, has no consent (consent.hpp), or the data exceeds the
 // quota. Unavailable: the volume has no room for the restored data.
-Result<AuthStep> check_source(const Seed& seed, const StagedSource& source,
-                              std::vector<Loss> losses = {});
+Result<AuthChange> check_source(const Seed& seed, const StagedSource& source,
+                                std::vector<Loss> losses = {});
 // Only quota and room, for a plan. A snapshot above the quota is compacted first, as in a restore.
 Result<void> check_size(const Seed& seed, const std::filesystem::path& snapshot);
 
-// Of this plain snapshot or database in the seed's cluster.
+// Those of the volume's database, whether or not etcd runs. Fails if it is missing or damaged.
+Result<revisions::Users> users_on(const disk::Volume& volume);
+// Of a migration of this plain snapshot or database into the seed's cluster.
 Result<AuthFacts> auth_facts_at(const Seed& seed, const std::filesystem::path& snapshot);
 // For the plan and the log of a restore that takes AuthStep::admit_agents; without a line end.
 std::string admission_in_words();

@@ -137,6 +137,8 @@ struct LongSalvage : Salvage {};
 
 TEST_F(Salvage, DatabasesOlderThanTheirSnapshotsAreCompletedFromTheLogs) {
     form();
+    // The databases then have users too, which must not replace the newer ones of the logs.
+    ASSERT_EQ(etcdctl("role add early").status, 0);
     write(5);
     keep_databases();
     for (const char* words :

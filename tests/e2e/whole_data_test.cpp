@@ -86,7 +86,7 @@ struct WholeData : testing::Test {
     Process old;
 };
 
-TEST_F(WholeData, ThePlanNamesUsersRolesAndLocks) {
+TEST_F(WholeData, ThePlanNamesLocksAndChangesNoUser) {
     shell(
         "etcdctl user add alice:one; etcdctl user add bob --no-password; etcdctl role add reader; "
         "lease=$(etcdctl lease grant 3600 | cut -d ' ' -f 2); "
@@ -98,31 +98,24 @@ TEST_F(WholeData, ThePlanNamesUsersRolesAndLocks) {
         "$lease; "
         "etcdctl del /service/pg/gone; etcdctl put /config/new x");
     const Json shown = plan(saved);
-    EXPECT_EQ(
-        shown["users"],
-        R"([{"name": "alice", "change": "password"}, {"name": "bob", "change": "back"}])"_json);
-    EXPECT_EQ(
-        shown["roles"],
-        R"([{"name": "reader", "change": "permissions"}, {"name": "writer", "change": "lost"}])"_json);
+    EXPECT_EQ(shown["users"], Json::array());
+    EXPECT_EQ(shown["roles"], Json::array());
     EXPECT_EQ(shown["changes"], R"({"/config/": {"lost": 1, "back": 0, "older": 0},
                                     "/service/": {"lost": 0, "back": 1, "older": 2}})"_json);
     EXPECT_EQ(shown["locks"]["first"], R"([{"key": "/service/pg/gone", "change": "back"},
                                            {"key": "/service/pg/leader", "change": "older"}])"_json);
     const std::string text = cluster.command({"restore", "plan", saved}).out;
-    for (const char* words : {"etcd user \"bob\" will return", "key /config/new will be deleted",
-                              "patronictl pause", "The revision will jump"})
+    for (const char* words :
+         {"key /config/new will be deleted", "patronictl pause", "The revision will jump"})
         EXPECT_NE(text.find(words), std::string::npos) << text;
 }
 
-TEST_F(WholeData, ARestoreSwitchesAuthenticationOffOnlyWithConsent) {
+TEST_F(WholeData, ARestoreKeepsAuthenticationThatWasTurnedOnAfterItsPlan) {
     shell("etcdctl snapshot save saved.db");
     const std::string earlier = plan(saved)["plan_id"];
     shell(add_root + add_agents + "etcdctl auth enable");
-    expect_stop(cluster.command({"restore", "apply", "--approve", earlier}), "authentication");
-    expect_stop(cluster.command({"restore", "plan", saved}), "authentication");
+    EXPECT_EQ(cluster.command({"restore", "apply", "--approve", earlier}).status, 0);
     EXPECT_TRUE(authenticates());
-    restore(saved, {"--accept-loss", "authentication"});
-    EXPECT_FALSE(authenticates());
 }
 
 TEST_F(WholeData, AuthenticationOfAnotherEtcdStaysOnOrIsGivenUp) {
@@ -138,7 +131,9 @@ TEST_F(WholeData, AuthenticationOfAnotherEtcdStaysOnOrIsGivenUp) {
                 "authentication");
     EXPECT_FALSE(fs::exists(other));
 
-    EXPECT_EQ(plan(saved)["adds_agents_user"], true);
+    const Json shown = plan(saved);
+    EXPECT_EQ(shown["adds_agents_user"], true);
+    EXPECT_EQ(shown["users"][1], R"({"name": "root", "change": "back"})"_json);
     restore(saved);
     EXPECT_TRUE(authenticates());
     EXPECT_EQ(shell("etcdctl user list"), "quorate client\nroot\n");

@@ -218,7 +218,7 @@ Result<void> apply_salvage(const SalvageArguments& arguments) {
                 *target, reader.restores(),
                 {source, chosen->source.name, newest_possible_revision(plan.ranking),
                  arguments.token, reader.epoch(), true},
-                arguments.timeout);
+                arguments.timeout, RestoredFrom::volumes);
         });
 }
 

@@ -38,7 +38,9 @@ struct RestoredData : testing::Test {
         const Staging staging = QUORATE_TRY(Staging::begin_upload(volume, operation));
         revisions::SnapshotWriter snapshot(staging.snapshot());
         QUORATE_TRY(snapshot.finish());
-        return staging.commit(job.seed, {.title = "monday", .accepted_losses = consent});
+        return staging.commit(job.seed, {.title = "monday",
+                                         .keeps_revisions = job.command.keeps_revisions,
+                                         .accepted_losses = consent});
     }
     void write_todays_data(bool has_authentication) const {
         std::filesystem::create_directories(volume.root / "etcd/member/snap");
@@ -136,8 +138,17 @@ TEST_F(RestoredData, IsNotMadeFromTheUploadOfAnotherOperation) {
     EXPECT_EQ(prepare().error().kind, FailureKind::refused);
 }
 
-TEST_F(RestoredData, SwitchesAuthenticationOffOnlyWithConsent) {
+TEST_F(RestoredData, KeepsTodaysAuthentication) {
     write_todays_data(true);
+    ASSERT_TRUE(upload(id));
+    ASSERT_TRUE(prepare());
+    ASSERT_TRUE(install());
+    EXPECT_TRUE(users_on(volume).value().enabled);
+}
+
+TEST_F(RestoredData, OfAMigrationSwitchesAuthenticationOffOnlyWithConsent) {
+    write_todays_data(true);
+    job.command.keeps_revisions = true;
     EXPECT_EQ(upload(id).error().cause, FailureCause::needs_consent);
     EXPECT_TRUE(uploads().empty());
     ASSERT_TRUE(upload(id, {LossKind::authentication}));

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iostream>
+#include <map>
 #include <tuple>
 #include <vector>
 
@@ -42,7 +43,7 @@ struct SeedCandidate {
     Revision revision;  // 0: its etcd does not answer
 };
 
-// The best first: its database shows whether today's data has authentication.
+// The best first.
 std::vector<SeedCandidate> seed_candidates(const ClusterStatus& status) {
     std::vector<SeedCandidate> found;
     for (const MemberReport& member : status.members) {
@@ -70,6 +71,40 @@ Result<std::vector<SeedCandidate>> await_seed_candidates(Remote& target, const R
                 return found;
     return unavailable(
         "no agent answers, and a restore needs at least one; see " + target.command("status"), "");
+}
+
+// The seed keeps the users that its own volume has, so it must have the newest. With consent, the
+// other candidates follow those.
+Result<std::vector<SeedCandidate>> with_newest_users(const Remote& target, const Restores& restores,
+                                                     std::vector<SeedCandidate> candidates,
+                                                     const Consent& consent) {
+    const auto serves_here = [&](const SeedCandidate& one) {
+        return one.serves && restores.can_upload_to(one.place.seed);
+    };
+    if (std::ranges::all_of(candidates, serves_here)) return candidates;
+    std::vector<Replica> asked;
+    for (const SeedCandidate& one : candidates)
+        asked.push_back({one.place.seed, with_names(named({one.place.seed}))});
+    std::map<Ordinal, std::uint64_t> versions;
+    std::uint64_t newest = 0;
+    for (const auto& [replica, version] : ask_each(target, asked, questions::UsersVersion{}))
+        newest = std::max(newest, versions[replica.ordinal] = version.value_or(0));
+    const auto has_them = [&](const SeedCandidate& one) {
+        return one.serves || versions[one.place.seed] == newest;
+    };
+    const auto others = std::ranges::stable_partition(candidates, has_them);
+    if (std::ranges::count(consent, LossKind::users) > 0) return candidates;
+    candidates.erase(others.begin(), others.end());
+    if (std::ranges::any_of(candidates, [&](const SeedCandidate& one) {
+            return restores.can_upload_to(one.place.seed);
+        }))
+        return candidates;
+    const std::string holder = with_names(named({candidates.front().place.seed}));
+    const Loss loss{LossKind::users,
+                    "lacks etcd's newest users and roles, so a removed client could get in again; "
+                    "plan and apply the restore on " +
+                        holder + ", which has them"};
+    return tl::unexpected(check_consent({loss}, consent, "this server").error());
 }
 
 // Another replica may not have this problem. A source that cannot be used fails everywhere.
@@ -128,9 +163,9 @@ Result<bool> watch_or_refuse(Remote& target, const std::string& token, Span time
 }
 
 Result<void> apply_restore(Remote& target, const Restores& restores, const RestorePlan& planned,
-                           Span timeout) {
+                           Span timeout, RestoredFrom from) {
     const LastWords words(not_requested_yet);
-    const auto candidates = QUORATE_TRY(from_cluster(await_seed_candidates(target, restores)));
+    auto candidates = QUORATE_TRY(from_cluster(await_seed_candidates(target, restores)));
     RestorePlan plan = planned;
     for (const SeedCandidate& one : candidates)
         plan.served = std::max(plan.served, one.revision);
@@ -138,6 +173,9 @@ Result<void> apply_restore(Remote& target, const Restores& restores, const Resto
         std::cout << "the cluster has gone on to revision " << plan.served.value
                   << " since the plan was made; those writes are set aside as well" << std::endl;
     plan.served = std::max(plan.served, plan.highest_related);
+    if (from == RestoredFrom::backup)
+        candidates = QUORATE_TRY(
+            with_newest_users(target, restores, candidates, plan.source.accepted_losses));
     const OperationId id = id_for_plan(plan.token, new_operation_id());
     const auto seed = upload_to_seed(restores, candidates, id, plan);
     if (!seed) return unusable(seed.error());

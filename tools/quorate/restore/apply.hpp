@@ -3,6 +3,7 @@
 // out (core/lifecycles/restore.cpp). All functions print their steps.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 
@@ -22,8 +23,11 @@ Result<bool> has_quorum(Remote& target);
 // it has watched the restore to its end. False: a restore can be requested.
 Result<bool> watch_or_refuse(Remote& target, const std::string& token, Span timeout);
 
+// A salvage takes the data from the volumes, so that data has today's users itself.
+enum class RestoredFrom : std::uint8_t { backup, volumes };
+
 // The caller has checked the plan's token. `timeout` ends only the watching.
 Result<void> apply_restore(Remote& target, const Restores& restores, const RestorePlan& plan,
-                           Span timeout);
+                           Span timeout, RestoredFrom from = RestoredFrom::backup);
 
 }  // namespace quorate::cli

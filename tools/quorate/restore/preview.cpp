@@ -81,18 +81,19 @@ Result<RestorePreview> preview_restore(const Source& source, const ServingMember
     preview.plan.highest_related = fetched->highest_related;
     const Lineage& own = wanted.asker.lineage;
     if (!own.value.empty() && fetched->cluster != own) preview.other = fetched->cluster;
-    const auto users = QUORATE_TRY(
-        with_cause(FailureCause::snapshot, revisions::read_users(folder / "snapshot.db")));
-    AuthFacts auth = revisions::auth_facts(users);
-    auth.tls = source.tls;
-    auth.is_adopted = source.is_adopted;
-    preview.auth = auth_step(auth);
-    const auto add_losses = [&] {
-        for (const Loss& loss : losses_of(auth))
-            preview.losses.push_back(loss);
+    const auto plan_users = [&](const std::filesystem::path& today) -> Result<AuthFacts> {
+        const auto users =
+            QUORATE_TRY(with_cause(FailureCause::snapshot, revisions::read_users_of_restore(
+                                                               folder / "snapshot.db", today)));
+        AuthFacts auth = users.facts;
+        auth.tls = source.tls;
+        auth.is_adopted = source.is_adopted;
+        preview.auth = auth_step(auth);
+        preview.losses = losses_of(auth, preview.losses);
+        return auth;
     };
     if (member == nullptr) {
-        add_losses();
+        QUORATE_TRY(plan_users({}));
         return preview;
     }
 
@@ -106,10 +107,9 @@ Result<RestorePreview> preview_restore(const Source& source, const ServingMember
         return failure_of(
             FailureCause::other,
             member->origin.member + " did not return a snapshot of the current data; try again");
-    auto changes = QUORATE_TRY(
-        revisions::compare_content(folder / "snapshot.db", folder / "today.db", preview.auth));
-    auth.enabled_today = changes.authentication_today;
-    add_losses();
+    const AuthFacts auth = QUORATE_TRY(plan_users(folder / "today.db"));
+    auto changes =
+        QUORATE_TRY(revisions::compare_content(folder / "snapshot.db", folder / "today.db", auth));
     std::error_code ignored;
     std::filesystem::remove(folder / "today.db", ignored);  // a restore may need its room
     preview.changes = std::move(changes);
@@ -130,10 +130,11 @@ std::string render(const RestorePreview& preview, const std::string& apply) {
     return origin_in_words(preview) + "will restore " + plan.name +
            (at == Instant{} ? "" : ", as of " + utc_text(at)) + ": revision " +
            std::to_string(content.revision.value) + ", " + render_keys(content.keys) + "; " +
-           (changes ? "the cluster is at revision " + std::to_string(plan.served.value) + "\n" +
-                          render(*changes)
-                    : "no member is serving, so the snapshot cannot be compared with the current "
-                      "data\n") +
+           (changes
+                ? "the cluster is at revision " + std::to_string(plan.served.value) + "\n" +
+                      render(*changes)
+                : "no member is serving, so the snapshot cannot be compared with the current "
+                  "data. Users and roles stay as they are today, if a volume still has them\n") +
            given_up + "The revision will jump to more than " +
            std::to_string(first_revision(preview)) +
            " so that no client sees one twice; watches end, and their clients list again.\n"

@@ -52,6 +52,32 @@ TEST(Authentication, GoesOffOnlyWithConsent) {
         }
 }
 
+TEST(Authentication, OfARunningClusterStaysOnInARestore) {
+    const AuthFacts facts{
+        .enabled_today = true, .has_users_today = true, .agents_today = AgentsUser::root};
+    EXPECT_TRUE(keeps_todays_users(facts));
+    EXPECT_EQ(auth_step(facts), AuthStep::keep);
+    EXPECT_TRUE(losses_of(facts, {{LossKind::users, "are stale"}}).empty());
+}
+
+TEST(Authentication, OfTheDataIsLeftOffOnlyWithConsent) {
+    const AuthFacts facts{.enabled = true, .has_users_today = true};
+    EXPECT_EQ(auth_step(facts), AuthStep::keep);
+    EXPECT_EQ(losses_of(facts).at(0).kind, LossKind::authentication);
+}
+
+TEST(Authentication, ComesWithTheDataUnlessARestoreFindsNewerUsers) {
+    EXPECT_FALSE(keeps_todays_users({}));
+    EXPECT_FALSE(keeps_todays_users({.has_users_today = true, .today_is_behind = true}));
+    EXPECT_FALSE(keeps_todays_users({.has_users_today = true, .is_migration = true}));
+}
+
+TEST(Authentication, ThatIsKeptAdmitsTheAgents) {
+    EXPECT_EQ(
+        auth_step({.agents = AgentsUser::root, .enabled_today = true, .has_users_today = true}),
+        AuthStep::admit_agents);
+}
+
 TEST(Authentication, AMissingUserOfTheAgentsIsAdded) {
     const AuthFacts facts{.enabled = true, .agents = AgentsUser::missing};
     EXPECT_EQ(auth_step(facts), AuthStep::admit_agents);
