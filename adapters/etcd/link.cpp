@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "adapters/base/files.hpp"
+#include "adapters/etcd/client_use.hpp"
 #include "adapters/etcd/methods.hpp"
 
 namespace quorate::etcd {
@@ -86,6 +87,11 @@ bool wait(grpc::CompletionQueue& steps) {
     return steps.Next(&step, &ok) && ok;
 }
 
+void add_metadata(grpc::ClientContext& context, const std::string& token) {
+    context.AddMetadata("client-api-version", own_api_version);
+    if (!token.empty()) context.AddMetadata("token", token);
+}
+
 }  // namespace
 
 gpr_timespec deadline_after(Span span) {
@@ -96,7 +102,7 @@ struct Link::UnaryCall {
     UnaryCall(Channel channel, const char* method, const std::string& request,
               const std::string& token, gpr_timespec until)
         : used(std::move(channel)) {
-        if (!token.empty()) context.AddMetadata("token", token);
+        add_metadata(context, token);
         context.set_deadline(until);
         call = grpc::GenericStub(used.way).PrepareUnaryCall(&context, method, buffer_of(request),
                                                             &steps);
@@ -318,7 +324,7 @@ Answer<Done> Link::stream(const char* method, const std::string& request, const 
                           gpr_timespec until, const Take& take) {
     const Channel used = channel();
     grpc::ClientContext context;
-    if (!token.empty()) context.AddMetadata("token", token);
+    add_metadata(context, token);
     context.set_deadline(until);
     grpc::CompletionQueue steps;
     std::optional<NotDone> given_up;

@@ -81,6 +81,10 @@ inline constexpr Method<pb::AuthNameRequest, pb::AuthEmpty> role_delete{
     "/etcdserverpb.Auth/RoleDelete"};
 inline constexpr Method<pb::AuthRoleGrantPermissionRequest, pb::AuthEmpty> role_grant_permission{
     "/etcdserverpb.Auth/RoleGrantPermission"};
+inline constexpr Method<pb::AuthRoleRevokePermissionRequest, pb::AuthEmpty> role_revoke_permission{
+    "/etcdserverpb.Auth/RoleRevokePermission"};
+inline constexpr Method<pb::AuthEmpty, pb::AuthUserGetResponse> role_list{
+    "/etcdserverpb.Auth/RoleList"};
 // The answers of these are streams: use Link::read.
 inline constexpr Method<pb::LeaseKeepAliveRequest, pb::LeaseKeepAliveResponse> lease_keep_alive{
     "/etcdserverpb.Lease/LeaseKeepAlive"};

@@ -81,6 +81,11 @@ Result<void> UserAdmin::grant_role(const std::string& user, const std::string& r
     return {};
 }
 
+Result<std::vector<std::string>> UserAdmin::roles() const {
+    const auto listed = QUORATE_TRY(ask(*link_, url_, methods::role_list, {}));
+    return std::vector<std::string>(listed->roles().begin(), listed->roles().end());
+}
+
 Result<void> UserAdmin::add_role(const std::string& role) const {
     QUORATE_TRY(ask(*link_, url_, methods::role_add, named(role), "already exists"));
     return {};
@@ -108,6 +113,15 @@ Result<void> UserAdmin::allow(const std::string& role, const std::string& prefix
     permission.set_key(prefix.empty() ? std::string(smallest_key) : prefix);
     permission.set_range_end(prefix_end(prefix));
     QUORATE_TRY(ask(*link_, url_, methods::role_grant_permission, request));
+    return {};
+}
+
+Result<void> UserAdmin::revoke_all_keys(const std::string& role) const {
+    pb::AuthRoleRevokePermissionRequest request;
+    request.set_role(role);
+    request.set_key(std::string(smallest_key));
+    request.set_range_end(prefix_end(""));
+    QUORATE_TRY(ask(*link_, url_, methods::role_revoke_permission, request, "not granted"));
     return {};
 }
 

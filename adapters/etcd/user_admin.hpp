@@ -32,12 +32,15 @@ class UserAdmin {
     Result<void> delete_user(const std::string& user) const;
     Result<void> grant_role(const std::string& user, const std::string& role) const;
 
+    Result<std::vector<std::string>> roles() const;
     Result<void> add_role(const std::string& role) const;
     Result<void> delete_role(const std::string& role) const;
     // The first key of each range that the role has a right to; an empty one stands for all keys.
     Result<std::vector<std::string>> prefixes_of(const std::string& role) const;
     // To read and write the keys that begin with `prefix`; empty: all keys.
     Result<void> allow(const std::string& role, const std::string& prefix) const;
+    // Takes back what allow() has given for the empty prefix.
+    Result<void> revoke_all_keys(const std::string& role) const;
 
     Result<void> enable_authentication() const;
     Result<void> disable_authentication() const;

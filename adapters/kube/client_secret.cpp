@@ -6,6 +6,7 @@
 #include "adapters/base/base64.hpp"
 #include "adapters/json/field.hpp"
 #include "adapters/kube/own_secret.hpp"
+#include "adapters/pki/client_users.hpp"
 #include "adapters/pki/credentials.hpp"
 
 namespace quorate::kube {
@@ -30,6 +31,11 @@ bool is_ahead_of(const Json& secret, const pki::Ca& ca) {
 
 }  // namespace
 
+std::string user_in_secret(const Json& secret, const std::string& client) {
+    const std::string user = text_field(secret, "/metadata/annotations/quorate~1etcd-user");
+    return pki::client_of_user(user) == client ? user : client;
+}
+
 Resource client_secret_of(const Names& names, const std::string& name) {
     return {"v1", "secrets", names.space, names.statefulset + "-client-" + name};
 }
@@ -49,7 +55,9 @@ Result<void> ensure_client_secret(const Client& client, const Names& names, cons
     if (is_ahead_of(secret, ca)) return {};
 
     const pki::Credentials held = credentials_in(secret);
-    const auto wanted = QUORATE_TRY(pki::renewed(held, common_name, ca, now));
+    const auto user =
+        common_name ? std::optional(user_in_secret(secret, *common_name)) : std::nullopt;
+    const auto wanted = QUORATE_TRY(pki::renewed(held, user, ca, now));
     if (wanted == held) return {};
     secret[Json::json_pointer(ca_revision)] = std::to_string(ca.revision);
     secret["data"]["ca.crt"] = to_base64(wanted.cas);

@@ -60,31 +60,124 @@ struct NamedClients : testing::Test {
             nlohmann::json::parse(must({"restore", "plan", store, "--output", "json"}));
         must({"restore", "apply", "--approve", plan["plan_id"]});
     }
+    // Returns settings with a copy of the client's files, which no later command changes.
+    std::string with_copy(const std::string& settings, const std::string& client) const {
+        const std::string copy = dir / ("copy-of-" + client);
+        EXPECT_EQ(run({"cp", "-rL", files_of(client), copy}).status, 0);
+        return settings + "ETCDCTL_CERT=" + copy + "/tls.crt ETCDCTL_KEY=" + copy + "/tls.key\n";
+    }
+    static bool is_denied(const std::string& settings, const std::string& key) {
+        return with(settings, "etcdctl get " + key).err.find("permission denied") !=
+               std::string::npos;
+    }
+    void lift_limits() const { must({"auth", "disable", "--accept-loss", "authentication"}); }
+    // As a program that follows no advice: it speaks JSON with the agents' certificate.
+    Ran ask_gateway(int replica) const {
+        return as_administrator(
+            "curl --silent --fail --cacert $ETCDCTL_CACERT --cert $ETCDCTL_CERT --key "
+            "$ETCDCTL_KEY " +
+            cluster.client_url(replica) + R"(/v3/kv/range --data '{"key":"YQ=="}')");
+    }
 
     const TempDir dir;
     const fs::path password_file = dir / "password";
     Cluster cluster{{.replicas = 1, .set = {}}};
 };
 
-TEST_F(NamedClients, HaveOnlyTheirOwnKeysOnceAuthenticationIsOn) {
+TEST_F(NamedClients, HaveOnlyTheirOwnKeys) {
+    const std::string all = must({"client", "add", "all"});
     const std::string shop = must({"client", "add", "shop", "--prefix", "/shop/"});
-    EXPECT_EQ(with(shop, "etcdctl put /other x").status, 0);
+    EXPECT_TRUE(is_denied(shop, "/other"));
+    EXPECT_EQ(with(all, "etcdctl put /other x").status, 0);
     must({"auth", "enable"});
-    must({"auth", "enable"});
-    EXPECT_EQ(must({"client", "add", "shop"}), shop) << "the second time gives no more rights";
+    must({"client", "add", "shop"});
+    EXPECT_TRUE(is_denied(shop, "/other")) << "the second time gives no more rights";
     EXPECT_EQ(with(shop, "etcdctl put /shop/a x").status, 0);
-    EXPECT_NE(with(shop, "etcdctl put /other x").err.find("permission denied"), std::string::npos);
     EXPECT_NE(with(shop, "etcdctl auth disable").status, 0);
+    EXPECT_NE(must({"client", "list"}).find("/shop/*"), std::string::npos);
+
+    must({"client", "add", "all", "--prefix", "/all/"});
+    EXPECT_TRUE(is_denied(all, "/other"));
+    EXPECT_EQ(with(all, "etcdctl put /all/a x").status, 0);
 
     cluster.scale(2);
     cluster.await_steady(2);
+}
 
-    EXPECT_NE(must({"client", "list"}).find("/shop/*"), std::string::npos);
-    EXPECT_EQ(must({"client", "remove", "shop"}).find("authentication is off"), std::string::npos);
-    EXPECT_NE(with(shop, "etcdctl put /shop/a x").status, 0);
+TEST_F(NamedClients, ThatWereRemovedStayOutWhenTheNameIsAddedAgain) {
+    const std::string former = with_copy(must({"client", "add", "shop"}), "shop");
+    ASSERT_EQ(with(former, "etcdctl put a x").status, 0);
+    must({"client", "remove", "shop"});
+    EXPECT_TRUE(is_denied(former, "a"));
     EXPECT_EQ(must({"client", "list", "--output", "json"}), "[]\n");
-    must({"auth", "disable"});
+
+    const std::string shop = must({"client", "add", "shop"});
+    EXPECT_EQ(with(shop, "etcdctl put a y").status, 0);
+    EXPECT_TRUE(is_denied(former, "a"));
+    as_administrator("etcdctl role delete quorate-removed-shop");  // as a migration does
+    must({"client", "add", "shop"});
+    EXPECT_TRUE(is_denied(former, "a"));
+    must({"certificates", "rotate"});
+    EXPECT_EQ(with(shop, "etcdctl put a z").status, 0);
+    must({"client", "remove", "shop"});
+    EXPECT_TRUE(is_denied(shop, "a"));
+}
+
+TEST_F(NamedClients, ThatWereRemovedLoseTheirOpenWatches) {
+    const std::string shop = must({"client", "add", "shop"});
+    Process watch;
+    watch.start({"sh", "-ec", shop + "exec etcdctl watch /secret"}, dir / "watch.log");
+    const auto has_seen = [&](const std::string& text) {
+        return text_of(dir / "watch.log").find(text) != std::string::npos;
+    };
+    cluster.await("the watch", [&] {
+        cluster.put("/secret", "before");
+        return has_seen("before");
+    });
+    must({"client", "remove", "shop"});
+    cluster.put("/secret", "after");
+    cluster.await("its end", [&] { return has_seen("permission denied") || has_seen("after"); });
+    EXPECT_FALSE(has_seen("after"));
+
+    const pid_t etcd = cluster.etcd_pid(0);
+    must({"client", "remove", "shop"});
+    EXPECT_EQ(cluster.etcd_pid(0), etcd) << "a repeated command restarts nothing";
+}
+
+TEST_F(NamedClients, GetNoLimitWhileThatMayLockOutAClientOfAnyMember) {
+    cluster.scale(2);
+    cluster.await_steady(2);
+    must({"client", "add", "till"});
+    ASSERT_EQ(ask_gateway(1).status, 0);
+    expect_refusal({"client", "add", "shop", "--prefix", "/shop/"}, 5, "auth enable");
+    expect_refusal({"client", "remove", "till"}, 5, "auth enable");
+    EXPECT_FALSE(fs::exists(files_of("shop")));
+    EXPECT_EQ(as_administrator("etcdctl user list").out, "till\n");
+    EXPECT_EQ(ask_gateway(1).status, 0);
+
+    must({"auth", "enable"});
+    EXPECT_TRUE(is_denied(must({"client", "add", "shop", "--prefix", "/shop/"}), "/other"));
+}
+
+TEST_F(NamedClients, LoseTheirLimitsOnlyWithConsentAndThenTheStatusSaysSo) {
+    const std::string shop = must({"client", "add", "shop", "--prefix", "/shop/"});
+    expect_refusal({"auth", "disable"}, 5, "--accept-loss authentication");
+    EXPECT_TRUE(is_denied(shop, "/other"));
+    EXPECT_EQ(cluster.command({"status"}).err, "");
+    lift_limits();
     EXPECT_EQ(with(shop, "etcdctl put /other x").status, 0);
+    EXPECT_NE(cluster.command({"status"}).err.find("auth enable"), std::string::npos);
+    EXPECT_EQ(must({"client", "list"}).find("/shop/*"), std::string::npos);
+}
+
+TEST_F(NamedClients, ThatAnEarlierReleaseHasRemovedAreNamedInTheStatus) {
+    const std::string former = with_copy(must({"client", "add", "shop"}), "shop");
+    as_administrator("etcdctl user delete shop; etcdctl role delete quorate-client-shop");
+    fs::remove(cluster.layout().pki() / "clients/shop.json");
+    EXPECT_NE(cluster.command({"status"}).err.find("client remove shop"), std::string::npos);
+    must({"client", "remove", "shop"});
+    EXPECT_TRUE(is_denied(former, "a"));
+    EXPECT_EQ(cluster.command({"status"}).err, "");
 }
 
 TEST_F(NamedClients, OfAnotherMachineGetPlainFilesInAnArchive) {
@@ -160,30 +253,42 @@ TEST_F(NamedClients, NeverGetMoreRightsThanTheCommandNames) {
     as_administrator("etcdctl user add old:pw; etcdctl user grant-role old root");
     expect_refusal({"client", "add", "old", "--prefix", "/old/"}, 5, "role root");
     EXPECT_FALSE(fs::exists(files_of("old")));
-    must({"client", "add", "all"});
-    expect_refusal({"client", "add", "all", "--prefix", "/all/"}, 5, "may use all keys");
     must({"client", "add", "shop", "--prefix", "/shop/"});
     expect_refusal({"client", "add", "shop", "--for", "k3s"}, 5, "without the role root");
 }
 
-TEST_F(NamedClients, CanBePutRightAfterARestore) {
-    must({"client", "add", "k3s"});
+TEST_F(NamedClients, KeepTheirRightsOfTodayInARestore) {
+    const std::string former = with_copy(must({"client", "add", "till"}), "till");
+    cluster.put("/shop/a", "old");
     const std::string store = back_up();
-    must({"client", "remove", "k3s"});
-    must({"client", "add", "shop", "--prefix", "/shop/"});
+    must({"client", "remove", "till"});
+    const std::string shop = must({"client", "add", "shop", "--prefix", "/shop/"});
+    cluster.put("/shop/a", "new");
     restore(store);
 
-    const Ran listed = cluster.command({"client", "list", "--output", "json"});
-    const auto clients = nlohmann::json::parse(listed.out);
-    ASSERT_EQ(clients.size(), 2U) << listed.out;
-    EXPECT_EQ(clients[0]["rights"]["user"], false) << listed.out;
-    EXPECT_EQ(clients[1]["rights"]["roles"], nlohmann::json::array({"root"})) << listed.out;
-    EXPECT_NE(listed.err.find("client remove k3s"), std::string::npos) << listed.err;
+    EXPECT_TRUE(is_denied(former, "/shop/a"));
+    EXPECT_TRUE(is_denied(shop, "/other"));
+    EXPECT_EQ(with(shop, "etcdctl get /shop/a --print-value-only").out, "old\n");
+    must({"client", "add", "till"});
+    EXPECT_TRUE(is_denied(former, "/shop/a"));
+}
 
-    expect_refusal({"client", "add", "shop"}, 5, "needs --prefix or --all-keys");
-    must({"client", "add", "shop", "--all-keys"});
-    must({"client", "remove", "k3s"});
-    EXPECT_EQ(as_administrator("etcdctl user list").out, "shop\n");
+TEST_F(NamedClients, StayRemovedInARestoreWhenOnlyAnotherVolumeHasTheUsers) {
+    cluster.scale(2);
+    cluster.await_steady(2);
+    const std::string former = with_copy(must({"client", "add", "shop"}), "shop");
+    const std::string store = back_up();
+    must({"client", "remove", "shop"});
+    cluster.put("after", "the removal");
+    cluster.await_committed(1, "after");
+    cluster.while_dead({0, 1}, [&] {
+        fs::remove_all(cluster.volume(0));
+        fs::remove_all(cluster.volume(1) / "etcd/member/wal");
+    });
+    cluster.await("both agents",
+                  [&] { return cluster.agent_pid(0) != 0 && cluster.agent_pid(1) != 0; });
+    restore(store);
+    EXPECT_TRUE(is_denied(former, "a"));
 }
 
 // Both restores are of one snapshot, which is older than both logins.
@@ -209,6 +314,7 @@ TEST_F(NamedClients, BadInputChangesNothing) {
     expect_refusal({"client", "add", "My App"}, 2, "lowercase");
     expect_refusal({"client", "add", "root"}, 2, "administrator");
     expect_refusal({"client", "add", "k3s", "--prefix", "/a"}, 2, "needs all keys");
+    expect_refusal({"client", "add", "patroni", "--prefix", "/a"}, 2, "needs --password-file");
     expect_refusal({"client", "add", "a", "--password-file", password_file}, 2, "--for gateway");
     expect_refusal({"client", "add", "patroni", "--password-file", free}, 2, "no such file");
     expect_refusal({"client", "add", "shop", "--for", "gateway"}, 5, "remove it first");
@@ -226,12 +332,13 @@ TEST_F(NamedClients, PatroniKeepsItsPrimaryWhenAuthenticationIsTurnedOn) {
     if (Patroni::is_too_old())
         GTEST_SKIP() << "this etcd needs a newer Patroni in the PATH (docs/servers/clients.md)";
     Patroni patroni(dir / "patroni");
-    patroni.start(must({"client", "add", "patroni", "--password-file", password_file, "--to",
-                        dir / "etcd", "--group", Patroni::group()}));
+    Words add{"client", "add", "patroni", "--to", dir / "etcd", "--group", Patroni::group()};
+    patroni.start(must(add));
     ASSERT_TRUE(patroni.goes_on_leading()) << patroni.log();
-    expect_refusal({"auth", "enable"}, 5, "patronictl pause");
+    add.insert(add.end(), {"--password-file", password_file});
+    expect_refusal(add, 5, "patronictl pause");
     ASSERT_EQ(patroni.control("pause").status, 0);
-    must({"auth", "enable"});
+    must(add);
     patroni.restart();
     ASSERT_TRUE(patroni.goes_on_leading()) << patroni.log();
     // The member restarts, and forgets the token. Patroni stays paused, as the manual asks: an old
@@ -265,7 +372,6 @@ struct LongPatroniWithPassword : NamedClients {
         const std::string settings =
             must({"client", "add", "patroni", "--password-file", password_file, "--to",
                   dir / "etcd", "--group", Patroni::group()});
-        must({"auth", "enable"});
         advance_log();
         patroni.start(settings, "ttl: 30, retry_timeout: 10");
         ASSERT_TRUE(patroni.goes_on_leading()) << patroni.log();

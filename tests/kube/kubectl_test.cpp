@@ -403,8 +403,15 @@ TEST_F(Kubectl, AClientPodWritesWithTheSecretThatTheAgentsCreate) {
                        "--password-file", dir / "password"})
                   .status,
               0);
-    EXPECT_EQ(quorate({"auth", "enable"}).status, 0);
+    EXPECT_EQ(quorate({"client", "add", "vcluster", "--prefix", "/v/"}).status, 0);
     EXPECT_TRUE(has(etcdctl(0, {"user", "list"}), "later\nquorate client\nroot\nvcluster"));
+    EXPECT_TRUE(has(etcdctl(0, {"auth", "status"}), "Status: true"));
+
+    EXPECT_EQ(quorate({"client", "remove", "vcluster"}).status, 0);
+    EXPECT_EQ(quorate({"client", "add", "vcluster", "--all-keys"}).status, 0);
+    EXPECT_TRUE(etcdctl(0, {"user", "list"}).ends_with("root\nvcluster.2\n"));
+    const Json secret = object({"v1", "secrets", cluster().space(), "q-client-vcluster"});
+    EXPECT_EQ(secret["metadata"]["annotations"]["quorate/etcd-user"], "vcluster.2");
 }
 
 TEST_F(Kubectl, StatusLeadsPastAQuotaAndAMissingImage) {

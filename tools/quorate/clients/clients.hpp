@@ -6,13 +6,20 @@
 #include <vector>
 
 #include "adapters/base/result.hpp"
+#include "adapters/etcd/v2_keys.hpp"
+#include "adapters/pki/client_users.hpp"
 #include "adapters/pki/clients.hpp"
+#include "core/base/ids.hpp"
 
 namespace quorate::cli {
 
 struct ClientRow {
-    pki::NamedClient client;  // its directory is where its program finds the files
-    std::string kept_in;      // for people: that directory, or "Secret NAME"
+    // It is named after its etcd user. Its directory is where its program finds the files.
+    pki::NamedClient client;
+    std::string kept_in;  // for people: that directory, or "Secret NAME"
+
+    const std::string& user() const { return client.name; }
+    std::string name() const { return pki::client_of_user(client.name); }
 };
 
 struct ClientAccess {
@@ -27,10 +34,18 @@ class Clients {
     virtual ~Clients() = default;
 
     virtual Result<std::vector<ClientRow>> list() const = 0;
-    // As pki::add_client(). Without a directory, the client keeps its own or gets the usual one.
+    // Those that are no longer renewed, as far as their certificates can still be found.
+    virtual Result<std::vector<ClientRow>> unlisted() const = 0;
+    // As pki::add_client(). Without a directory, the client keeps its own or gets the usual one. It
+    // takes the place of the row that has an earlier user of the same client.
     virtual Result<ClientAccess> add(pki::NamedClient client, const std::string& group) = 0;
     // Returns a sentence about what is left of the client.
     virtual Result<std::string> remove(const ClientRow& row) = 0;
+
+    // The way from here to a member that advertises `url`. It works as long as this object exists.
+    virtual Result<std::string> reach(Ordinal replica, const std::string& url) = 0;
+    // One at a time, which ends the connections of all clients. Prints its steps.
+    virtual Result<void> restart_members(const std::string& title, Span timeout) = 0;
 };
 
 }  // namespace quorate::cli

@@ -8,6 +8,7 @@
 #include "adapters/backup/member.hpp"
 #include "adapters/etcd/user_admin.hpp"
 #include "tools/quorate/clients/clients.hpp"
+#include "tools/quorate/clients/rights.hpp"
 #include "tools/quorate/remote/remote.hpp"
 
 namespace quorate::cli {
@@ -17,15 +18,14 @@ struct ClientSession {
     std::unique_ptr<Clients> clients;
     ServingMember member;
     etcd::UserAdmin users;
+    ClusterRights rights;  // when the session was opened
 };
-
-// A user of the same name may have come with migrated data, but this role is always the client's.
-inline std::string role_of_client(const std::string& name) { return "quorate-client-" + name; }
 
 // Changes nothing. `verb`: for the message that names where to run it instead.
 Result<ClientSession> open_client_session(Remote& target, const std::string& verb);
+// Also refused while a restore runs: it has copied the users already, and would undo the change.
+Result<ClientSession> open_session_for_change(Remote& target, const std::string& verb);
 
-// False also when the member does not say.
-bool authentication_is_known_on(const ClientSession& session);
+Result<bool> authentication_is_on(const ServingMember& member, Span deadline);
 
 }  // namespace quorate::cli

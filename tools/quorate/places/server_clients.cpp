@@ -1,6 +1,8 @@
 // ServerRemote::clients(): the files of each client are in a directory on this machine.
 #include <unistd.h>
 
+#include <algorithm>
+
 #include "adapters/base/files.hpp"
 #include "adapters/places/machine/generations.hpp"
 #include "adapters/servers/local_files.hpp"
@@ -10,6 +12,8 @@
 #include "tools/quorate/clients/clients.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/places/server.hpp"
+#include "tools/quorate/places/server_rollout.hpp"
+#include "tools/quorate/remote/operation.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -27,8 +31,26 @@ class ClientDirectories final : public Clients {
         return rows;
     }
 
+    // A directory that --to has named is not known any more.
+    Result<std::vector<ClientRow>> unlisted() const override {
+        const std::vector<ClientRow> listed = QUORATE_TRY(list());
+        const auto names = QUORATE_TRY(names_in(usual_place()));
+        std::vector<ClientRow> rows;
+        for (const std::string& name : names)
+            if (const auto directory = usual_place() / name;
+                std::ranges::count(listed, name, &ClientRow::name) == 0 &&
+                present(directory / "tls.crt"))
+                rows.push_back({{name, false, directory}, directory});
+        return rows;
+    }
+
     Result<ClientAccess> add(pki::NamedClient client, const std::string& group) override {
-        if (client.directory.empty()) client.directory = QUORATE_TRY(directory_of(client.name));
+        const std::string name = pki::client_of_user(client.name);
+        const std::vector<ClientRow> rows = QUORATE_TRY(list());
+        const auto before = std::ranges::find(rows, name, &ClientRow::name);
+        if (client.directory.empty())
+            client.directory =
+                before == rows.end() ? usual_place() / name : before->client.directory;
         QUORATE_TRY(check_service_can_write(layout_, client.directory));
         if (const auto parent = client.directory.parent_path();
             is_installed(layout_) && !present(client.directory) && present(parent) &&
@@ -51,6 +73,8 @@ class ClientDirectories final : public Clients {
                 "These files are on this server only. On each other server that runs the client, "
                 "repeat the command. For any other machine, use --to NAME.tar.");
         }
+        // The client was removed on another server, so etcd refuses this certificate anyway.
+        if (before != rows.end() && before->user() != client.name) QUORATE_TRY(remove(*before));
         QUORATE_TRY(pki::add_client(layout_.pki(), client, group));
         return access;
     }
@@ -60,13 +84,14 @@ class ClientDirectories final : public Clients {
         return "its files stay in " + row.kept_in + ", and are no longer renewed";
     }
 
-  private:
-    Result<std::filesystem::path> directory_of(const std::string& name) const {
-        const auto clients = QUORATE_TRY(pki::named_clients(layout_.pki()));
-        for (const pki::NamedClient& client : clients)
-            if (client.name == name) return client.directory;
-        return layout_.home() / "clients" / name;
+    Result<std::string> reach(Ordinal, const std::string& url) override { return url; }
+
+    Result<void> restart_members(const std::string& title, Span timeout) override {
+        return roll_out(remote_, {new_operation_id(), title}, timeout);
     }
+
+  private:
+    std::filesystem::path usual_place() const { return layout_.home() / "clients"; }
 
     ServerRemote& remote_;
     const machine::Layout layout_;  // under `up`, server 0 keeps all clients

@@ -1,8 +1,8 @@
 // quorate client: gives a program a certificate and a user of etcd, and prints its settings.
 #include <algorithm>
 #include <iostream>
-#include <map>
 #include <nlohmann/json.hpp>
+#include <utility>
 
 #include "adapters/base/files.hpp"
 #include "adapters/base/password_file.hpp"
@@ -10,8 +10,8 @@
 #include "adapters/base/wording.hpp"
 #include "adapters/pki/pki.hpp"
 #include "tools/quorate/clients/bundle.hpp"
+#include "tools/quorate/clients/limits.hpp"
 #include "tools/quorate/clients/programs.hpp"
-#include "tools/quorate/clients/session.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/target.hpp"
 #include "tools/quorate/user/named_files.hpp"
@@ -58,97 +58,155 @@ Result<void> check_client_arguments(const ClientArguments& arguments) {
     return {};
 }
 
-Result<std::optional<ClientRow>> find_client(const Clients& clients, const std::string& name) {
-    const std::vector<ClientRow> rows = QUORATE_TRY(clients.list());
-    const auto row =
-        std::ranges::find_if(rows, [&](const ClientRow& one) { return one.client.name == name; });
+std::optional<ClientRow> row_named(const std::vector<ClientRow>& rows, const std::string& name) {
+    const auto row = std::ranges::find(rows, name, &ClientRow::name);
     return row == rows.end() ? std::nullopt : std::optional(*row);
 }
 
+// The certificate of shop.3 shows that shop and shop.2 were removed, also when a migration has
+// replaced etcd's record of that. Enters them into `rights`, and returns those that were missing.
+std::vector<std::string> note_users_before(const std::optional<ClientRow>& row,
+                                           ClusterRights& rights) {
+    constexpr unsigned number_max = 10'000;
+    std::vector<std::string> missing;
+    for (unsigned number = 1; row && number < number_max; ++number) {
+        const std::string user = pki::user_of_client(row->name(), number);
+        if (user == row->user()) {
+            for (const std::string& one : missing)
+                rights.roles.insert(role_of_removed(one));
+            return missing;
+        }
+        if (!rights.was_removed(user)) missing.push_back(user);
+    }
+    return {};
+}
+
+// The client's role goes last, so that a command that was killed finds the client again.
+Result<void> remove_user(const etcd::UserAdmin& users, const std::string& user) {
+    QUORATE_TRY(users.delete_user(user));
+    QUORATE_TRY(users.add_role(role_of_removed(user)));
+    return users.delete_role(role_of_client(user));
+}
+
+// What `client add` does to etcd's users.
+struct Grant {
+    std::string user;
+    std::optional<UserRights> rights = {};        // afterwards; nullopt: the client gets no user
+    std::vector<std::string> removed_users = {};  // earlier ones that etcd has no record of
+    bool sets_limit = false;
+    bool takes_rights = false;  // from a certificate that may be in use
+};
+
 // Refuses if the client would end up with more rights than the command names.
-Result<void> check_rights(const ClientSession& session, const ClientArguments& arguments) {
+Result<void> check_rights(const UserRights& before, bool is_listed,
+                          const ClientArguments& arguments) {
     const ClientProgram& program = program_of(arguments);
     const std::string subject = "client " + arguments.name;
-    const std::string own_role = role_of_client(arguments.name);
-    const auto roles = QUORATE_TRY(session.users.roles_of(arguments.name));
-    for (const std::string& role : roles)
-        if (role != own_role && !(program.needs_root && role == etcd::root))
+    for (const std::string& role : before.other_roles)
+        if (!(program.needs_root && role == etcd::root))
             return refused("its etcd user has the role " + role + ", which does not fit --for " +
                                std::string(program.name) +
                                "; give the --for that it was added with, or choose another name",
                            subject);
-    const auto prefixes = QUORATE_TRY(session.users.prefixes_of(own_role));
     if (program.needs_root) {
-        if (prefixes.empty()) return {};
+        if (before.prefixes.empty()) return {};
         return refused("was added without the role root; remove it first, or choose another name",
                        subject);
     }
-    if (arguments.prefix && std::ranges::find(prefixes, "") != prefixes.end())
-        return refused("may use all keys; to limit it, remove it first", subject);
-    // Only etcd keeps the prefixes, so a restore can lose them.
-    if (prefixes.empty() && !arguments.prefix && !arguments.all_keys &&
-        std::string_view(program.prefix).empty() &&
-        QUORATE_TRY(find_client(*session.clients, arguments.name)))
-        return refused(
-            "needs --prefix or --all-keys, which say what it may use once authentication is on",
-            subject);
+    // Only etcd keeps the prefixes, so a migration can lose them.
+    if (before.prefixes.empty() && !arguments.prefix && !arguments.all_keys &&
+        std::string_view(program.prefix).empty() && is_listed)
+        return refused("needs --prefix or --all-keys, which say what it may use", subject);
     return {};
 }
 
-// What the etcd user of a client may do once authentication is on.
-struct ClientRights {
-    bool has_user = false;
-    std::vector<std::string> other_roles = {};  // beside the client's own, such as root
-    std::vector<std::string> prefixes = {};     // of its own role; an empty one is all keys
-};
-
-Result<ClientRights> rights_of(const etcd::UserAdmin& users, const std::string& client) {
-    ClientRights rights{true, QUORATE_TRY(users.roles_of(client))};
-    if (std::erase(rights.other_roles, role_of_client(client)) > 0)
-        rights.prefixes = QUORATE_TRY(users.prefixes_of(role_of_client(client)));
+// Without --prefix, a client that has rights gets no further ones.
+UserRights rights_after(UserRights rights, const ClientArguments& arguments) {
+    const ClientProgram& program = program_of(arguments);
+    rights.is_client = true;
+    if (program.needs_root) {
+        rights.other_roles = {etcd::root};
+    } else if (arguments.all_keys || arguments.prefix || rights.prefixes.empty()) {
+        const std::string prefix =
+            arguments.all_keys ? "" : arguments.prefix.value_or(program.prefix);
+        std::erase_if(rights.prefixes,
+                      [&](const std::string& one) { return one.empty() || one == prefix; });
+        rights.prefixes.push_back(prefix);
+    }
     return rights;
 }
 
-std::string rights_text(const ClientRights& rights) {
-    if (!rights.has_user) return "none: it has no etcd user";
-    std::string text;
-    for (const std::string& role : rights.other_roles)
-        text += (text.empty() ? "the role " : " and the role ") + role;
-    for (const std::string& prefix : rights.prefixes)
-        text += (text.empty() ? "" : " and ") + (prefix.empty() ? "all keys" : prefix + "*");
-    return text.empty() ? "none" : text;
-}
-
-// Returns what the user may do. Without --prefix, a client that has rights gets no further ones.
-Result<std::string> grant_rights(const etcd::UserAdmin& users, const ClientArguments& arguments) {
-    const ClientProgram& program = program_of(arguments);
-    // This role also shows that the user belongs to a client.
-    const std::string role = role_of_client(arguments.name);
-    QUORATE_TRY(users.add_role(role));
-    QUORATE_TRY(users.grant_role(arguments.name, role));
-    if (program.needs_root) {
-        QUORATE_TRY(users.grant_role(arguments.name, etcd::root));
-        return std::string("has the role root");
+Result<Grant> plan_grant(const ClientSession& session, const std::vector<ClientRow>& rows,
+                         const ClientArguments& arguments) {
+    ClusterRights all = session.rights;
+    const auto row = row_named(rows, arguments.name);
+    Grant grant;
+    grant.removed_users = note_users_before(row, all);
+    grant.user = all.user_of(arguments.name);
+    // An earlier release has removed the client, and has left no record of that in etcd.
+    const auto left = row_named(QUORATE_TRY(session.clients->unlisted()), arguments.name);
+    if (left && left->user() == grant.user && !all.users.contains(grant.user)) {
+        all.roles.insert(role_of_removed(grant.user));
+        grant.removed_users.push_back(std::exchange(grant.user, all.user_of(arguments.name)));
     }
-    if (arguments.all_keys)
-        QUORATE_TRY(users.allow(role, ""));
-    else if (arguments.prefix || QUORATE_TRY(users.prefixes_of(role)).empty())
-        QUORATE_TRY(users.allow(role, arguments.prefix.value_or(program.prefix)));
-    return "may read and write " + rights_text(QUORATE_TRY(rights_of(users, arguments.name)));
+    if (grant.user.size() > pki::common_name_max)
+        return refused("was removed, and is too long for a number after it; choose another name",
+                       "client " + arguments.name);
+    const bool exists = all.users.contains(grant.user);
+    const UserRights before = all.users[grant.user];
+    QUORATE_TRY(check_rights(before, row.has_value(), arguments));
+    if (program_of(arguments).uses_gateway && arguments.password_file.empty() && !exists) {
+        if (!arguments.prefix) return grant;
+        return bad_input(
+            "needs --password-file: a program that speaks JSON logs in with a password",
+            "--prefix " + *arguments.prefix);
+    }
+    grant.rights = rights_after(before, arguments);
+    grant.sets_limit = grant.rights->is_limited() && (arguments.prefix || before.prefixes.empty());
+    const bool was_in_use = exists || (row && row->user() == grant.user);
+    grant.takes_rights =
+        grant.sets_limit &&
+        (all.are_in_force ? before.has_all_keys() : was_in_use || !session.rights.limits().empty());
+    return grant;
 }
 
-// Returns a sentence about the client's user.
-Result<std::string> add_user_of_client(const etcd::UserAdmin& users,
-                                       const ClientArguments& arguments,
-                                       const std::optional<std::string>& password) {
-    const auto known = QUORATE_TRY(users.users());
-    const bool exists = std::ranges::find(known, arguments.name) != known.end();
-    if (program_of(arguments).uses_gateway && !password && !exists)
-        return std::string(
-            "It has no etcd user. For authentication, repeat this command with --password-file.");
-    QUORATE_TRY(users.add_user(arguments.name, password));
-    return "With authentication on, its etcd user " + QUORATE_TRY(grant_rights(users, arguments)) +
-           ".";
+Result<void> carry_out(const Grant& grant, const etcd::UserAdmin& users,
+                       const std::optional<std::string>& password) {
+    for (const std::string& user : grant.removed_users)
+        QUORATE_TRY(remove_user(users, user));
+    if (!grant.rights) return {};
+    QUORATE_TRY(users.add_user(grant.user, password));
+    const std::string role = role_of_client(grant.user);
+    QUORATE_TRY(users.add_role(role));
+    QUORATE_TRY(users.grant_role(grant.user, role));
+    for (const std::string& other : grant.rights->other_roles)
+        QUORATE_TRY(users.grant_role(grant.user, other));
+    // A prefix that the role has already may be read-only by an administrator's choice.
+    const auto held = QUORATE_TRY(users.prefixes_of(role));
+    for (const std::string& prefix : grant.rights->prefixes)
+        if (std::ranges::count(held, prefix) == 0) QUORATE_TRY(users.allow(role, prefix));
+    if (grant.rights->is_limited() && std::ranges::count(held, "") > 0)
+        QUORATE_TRY(users.revoke_all_keys(role));
+    return {};
+}
+
+// `is_on`: etcd's authentication.
+std::string grant_in_words(const Remote& target, const Grant& grant, bool is_on) {
+    if (!grant.rights)
+        return "It has no etcd user. For authentication, repeat this command with --password-file.";
+    if (grant.rights->is_limited() && !is_on)
+        return "It may use all keys until you run " + target.command("auth enable") + ".";
+    return "Its etcd user " + grant.user +
+           (grant.rights->other_roles.empty() ? " may read and write " : " has ") +
+           rights_text(*grant.rights) + ".";
+}
+
+// The settings on stdout are read by a shell, so the steps of a restart go to stderr.
+Result<void> end_watches_beside_settings(Remote& target, const ClientSession& session) {
+    std::streambuf* const settings = std::cout.rdbuf(std::cerr.rdbuf());
+    auto ended = end_former_watches(target, session);
+    std::cout.rdbuf(settings);
+    return ended;
 }
 
 // Returns how the client finds its files on the machine where the archive is unpacked.
@@ -179,112 +237,140 @@ Result<void> add_named_client(const ClientArguments& arguments) {
     if (bundles && !target->own_folder())
         return bad_input("an archive is for servers; in Kubernetes, a client mounts its Secret",
                          "--to " + arguments.to);
-    const auto session = QUORATE_TRY(from_cluster(open_client_session(*target, "client add")));
-    QUORATE_TRY(from_cluster(check_rights(session, arguments)));
+    const auto session = QUORATE_TRY(from_cluster(open_session_for_change(*target, "client add")));
+    const auto rows = QUORATE_TRY(from_cluster(session.clients->list()));
+    const Grant grant = QUORATE_TRY(from_cluster(plan_grant(session, rows, arguments)));
     const ClientProgram& program = program_of(arguments);
-    pki::NamedClient client{arguments.name, program.uses_gateway};
+    pki::NamedClient client{grant.user, program.uses_gateway};
+    const bool turns_on = grant.sets_limit && !session.rights.are_in_force;
+    if (turns_on) {
+        PlannedClients planned{rows, session.rights, program.uses_gateway};
+        planned.rows.push_back({client, ""});
+        planned.rights.users[grant.user] = *grant.rights;
+        QUORATE_TRY(from_cluster(check_all_clients(*target, session, planned)));
+    }
     if (std::error_code error; !arguments.to.empty() && !bundles)
         client.directory =
             (std::filesystem::absolute(arguments.to, error) / "").lexically_normal().parent_path();
     // The group of an archive is one of the other machine.
     auto access = QUORATE_TRY(with_cause(
         FailureCause::refusal, session.clients->add(client, bundles ? "" : arguments.group)));
-    const auto user =
-        QUORATE_TRY(from_cluster(add_user_of_client(session.users, arguments, password)));
+    if (grant.takes_rights) QUORATE_TRY(from_cluster(note_former_watches(session)));
+    QUORATE_TRY(from_cluster(carry_out(grant, session.users, password)));
+    if (turns_on) QUORATE_TRY(from_cluster(turn_authentication_on(session)));
+    if (grant.sets_limit) QUORATE_TRY(from_cluster(end_watches_beside_settings(*target, session)));
     if (bundles)
         access = QUORATE_TRY(write_bundle(arguments, access));
     else
         std::cout << "# The agents renew the certificate of client " << arguments.name << ".\n";
-    std::cout << "# " << user << "\n";
+    std::cout << "# " << grant_in_words(*target, grant, turns_on || session.rights.are_in_force)
+              << "\n";
+    if (turns_on) std::cout << "# For that limit, etcd's authentication was turned on.\n";
     for (const std::string& note : access.notes)
         std::cout << "# " << note << "\n";
-    std::cout << program.settings(arguments.name, access) << std::flush;
+    std::cout << program.settings(grant.user, access) << std::flush;
     return {};
 }
 
-using RightsByClient = std::map<std::string, ClientRights>;
-
-// Also of the users that are no listed client, but have a client's role: a restore brings those
-// back.
-Result<RightsByClient> read_rights(Remote& target, const std::vector<ClientRow>& rows) {
-    const ClientSession session = QUORATE_TRY(open_client_session(target, "client list"));
-    RightsByClient rights;
-    for (const ClientRow& row : rows)
-        rights[row.client.name] = {};
-    const auto users = QUORATE_TRY(session.users.users());
-    for (const std::string& user : users) {
-        const auto roles = QUORATE_TRY(session.users.roles_of(user));
-        if (rights.contains(user) || std::ranges::find(roles, role_of_client(user)) != roles.end())
-            rights[user] = QUORATE_TRY(rights_of(session.users, user));
-    }
-    return rights;
+std::string rights_in_list(const ClusterRights& all, const std::string& user) {
+    const auto found = all.users.find(user);
+    const std::string own = found != all.users.end() ? rights_text(found->second)
+                            : all.was_removed(user)  ? "none: it was removed"
+                                                     : "none: it has no etcd user";
+    if (all.are_in_force || (found != all.users.end() && found->second.has_all_keys())) return own;
+    return "all keys: authentication is off";
 }
 
-nlohmann::json rights_json(const ClientRights& rights) {
-    return {
-        {"user", rights.has_user}, {"roles", rights.other_roles}, {"prefixes", rights.prefixes}};
+nlohmann::json rights_json(const ClusterRights& all, const std::string& user) {
+    const bool has_user = all.users.contains(user);
+    const UserRights rights = has_user ? all.users.at(user) : UserRights{};
+    return {{"user", has_user},
+            {"roles", rights.other_roles},
+            {"prefixes", rights.prefixes},
+            {"in_force", all.are_in_force}};
 }
 
 Result<void> list_named_clients(const ClientArguments& arguments) {
     const auto target = QUORATE_TRY(find_remote(arguments, Needs::files));
     const auto clients = QUORATE_TRY(from_cluster(target->clients("client list")));
     const auto rows = QUORATE_TRY(clients->list());
-    const auto known = read_rights(*target, rows);
-    RightsByClient rights = known.value_or(RightsByClient{});
+    const auto session = open_client_session(*target, "client list");
+    const ClusterRights rights = session ? session->rights : ClusterRights{};
     nlohmann::json all = nlohmann::json::array();
     std::vector<std::vector<std::string>> table = {{"CLIENT", "LOGIN", "RIGHTS", "CERTIFICATE"}};
-    for (const auto& [client, kept_in] : rows) {
-        const char* login = client.uses_gateway ? "password" : "certificate";
-        const auto own = rights.extract(client.name);
-        all.push_back({{"name", client.name},
+    for (const ClientRow& row : rows) {
+        const char* login = row.client.uses_gateway ? "password" : "certificate";
+        all.push_back({{"name", row.name()},
+                       {"user", row.user()},
                        {"login", login},
-                       {"rights", own ? rights_json(own.mapped()) : nullptr},
-                       {"certificate", kept_in}});
-        table.push_back({client.name, login, own ? rights_text(own.mapped()) : "unknown", kept_in});
+                       {"rights", session ? rights_json(rights, row.user()) : nullptr},
+                       {"certificate", row.kept_in}});
+        table.push_back({row.name(), login,
+                         session ? rights_in_list(rights, row.user()) : "unknown", row.kept_in});
     }
     // Each server knows only the clients that it renews.
     const bool is_on_server = target->prompt().is_on_server;
-    for (const auto& [user, left] : rights) {
-        all.push_back({{"name", user},
+    std::vector<std::string> not_renewed;
+    for (const auto& [user, own] : rights.users) {
+        if (!own.is_client || std::ranges::count(rows, user, &ClientRow::user) > 0) continue;
+        const std::string& name = not_renewed.emplace_back(pki::client_of_user(user));
+        all.push_back({{"name", name},
+                       {"user", user},
                        {"login", nullptr},
-                       {"rights", rights_json(left)},
+                       {"rights", rights_json(rights, user)},
                        {"certificate", nullptr}});
-        table.push_back(
-            {user, "-", rights_text(left), is_on_server ? "none on this server" : "not renewed"});
+        table.push_back({name, "-", rights_in_list(rights, user),
+                         is_on_server ? "none on this server" : "not renewed"});
     }
     if (!printed(arguments.format, all)) std::cout << render_table(table) << std::flush;
-    if (!known) warn("the rights are unknown: " + text_of(known.error()));
+    if (!session) warn("the rights are unknown: " + text_of(session.error()));
     if (is_on_server) return {};
-    for (const auto& [user, left] : rights)
-        warn(user + " has an etcd user, but no certificate of this cluster; to issue one, run " +
-             target->command("client add " + user) + "; to delete the user, run " +
-             target->command("client remove " + user));
+    for (const std::string& name : not_renewed)
+        warn(name + " has an etcd user, but no certificate of this cluster; to issue one, run " +
+             target->command("client add " + name) + "; to delete the user, run " +
+             target->command("client remove " + name));
     return {};
 }
 
-// The client stays listed until its user is gone, so a command that was killed can be repeated.
-Result<std::string> remove_with_user(const ClientSession& session, const std::string& name) {
-    const auto row = QUORATE_TRY(find_client(*session.clients, name));
-    // A restore brings back the user of a client that was removed since its snapshot.
-    const auto roles = QUORATE_TRY(session.users.roles_of(name));
-    if (!row && std::ranges::find(roles, role_of_client(name)) == roles.end())
+// Safe to repeat, also after it was killed. Returns a
+// clause about what is left of the client.
+Result<std::string> remove_with_user(Remote& target, const ClientSession& session,
+                                     const std::string& name) {
+    ClusterRights rights = session.rights;
+    const auto rows = QUORATE_TRY(session.clients->list());
+    const auto row = row_named(rows, name);
+    const auto left = row ? row : row_named(QUORATE_TRY(session.clients->unlisted()), name);
+    std::vector<std::string> removed = note_users_before(left, rights);
+    const std::string user = rights.user_of(name);
+    const bool exists =
+        rights.roles.contains(role_of_client(user)) || (left && left->user() == user);
+    if (!exists && !rights.was_removed(name))
         return refused("there is no such client", "client " + name);
-    QUORATE_TRY(session.users.delete_user(name));
-    QUORATE_TRY(session.users.delete_role(role_of_client(name)));
-    if (!row) return std::string("it was not listed any more");
-    return session.clients->remove(*row);
+    if (!rights.are_in_force) {
+        PlannedClients planned{rows, rights};
+        planned.rights.users.erase(user);
+        planned.rights.roles.insert(role_of_removed(user));
+        QUORATE_TRY(check_all_clients(target, session, planned));
+    }
+    if (exists || !rights.are_in_force) QUORATE_TRY(note_former_watches(session));
+    if (exists) removed.push_back(user);
+    for (const std::string& one : removed)
+        QUORATE_TRY(remove_user(session.users, one));
+    if (!rights.are_in_force) {
+        QUORATE_TRY(turn_authentication_on(session));
+        std::cout << "etcd's authentication was turned on" << std::endl;
+    }
+    const std::string rest = row ? "; " + QUORATE_TRY(session.clients->remove(*row)) : "";
+    QUORATE_TRY(end_former_watches(target, session));
+    return rest;
 }
 
 Result<void> remove_named_client(const ClientArguments& arguments) {
     const auto target = QUORATE_TRY(find_remote(arguments, Needs::agents));
-    const auto session = QUORATE_TRY(from_cluster(open_client_session(*target, "client remove")));
-    const auto left = QUORATE_TRY(from_cluster(remove_with_user(session, arguments.name)));
-    std::cout << "client " << arguments.name << " has no etcd user any more; " << left << "\n";
-    if (!authentication_is_known_on(session))
-        std::cout << "while authentication is off, its certificate works until it expires or the "
-                     "CA is replaced\n";
-    std::cout << "if its key has leaked, replace the CA: a new client of this name, or a restore, "
-                 "would let that key in again"
+    const auto session =
+        QUORATE_TRY(from_cluster(open_session_for_change(*target, "client remove")));
+    const auto rest = QUORATE_TRY(from_cluster(remove_with_user(*target, session, arguments.name)));
+    std::cout << "client " << arguments.name << " can no longer read or write any key" << rest
               << std::endl;
     return {};
 }
@@ -307,7 +393,8 @@ void add_client(const Verb& program, NewLocator new_locator) {
         .one_of(programs);
     adding.add_option(
         "--prefix", [arguments](const std::string& prefix) { arguments->prefix = prefix; },
-        "keys that it may use once authentication is on; default: /service/ for patroni, else all, "
+        "the only keys that it may use; turns authentication on; default: /service/ for patroni, "
+        "else all, "
         "which in Kubernetes needs --all-keys");
     adding.add_flag("--all-keys", arguments->all_keys, "it may use all keys");
     adding.add_option("--password-file", arguments->password_file,
@@ -325,7 +412,7 @@ void add_client(const Verb& program, NewLocator new_locator) {
     arguments->locator->add_options(listing);
     arguments->add_format(listing);
     listing.runs([arguments] { return list_named_clients(*arguments); });
-    const Verb removing = verb.add_verb("remove", "deletes the etcd user of a client");
+    const Verb removing = verb.add_verb("remove", "locks a client out; turns authentication on");
     removing.add_option("client", arguments->name, "name of the client").required();
     arguments->locator->add_options(removing);
     removing.runs([arguments] { return remove_named_client(*arguments); });

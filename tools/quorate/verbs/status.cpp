@@ -1,6 +1,7 @@
 // quorate status: one line for each replica, and the state of the cluster.
 #include <unistd.h>
 
+#include "tools/quorate/clients/limits.hpp"
 #include "tools/quorate/print/terminal.hpp"
 #include "tools/quorate/remote/target.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
@@ -21,7 +22,11 @@ void add_status(const Verb& program, NewLocator new_locator) {
         if (arguments->format.is_live && !terminal_at(STDOUT_FILENO))
             return bad_input("--watch: needs a terminal; in a script, use the command wait");
         const auto target = QUORATE_TRY(find_remote(*arguments, Needs::agents));
-        return target->print_status(arguments->format);
+        QUORATE_TRY(target->print_status(arguments->format));
+        if (arguments->format.is_live) return {};
+        for (const std::string& limit : limits_not_in_force(*target))
+            warn(limit);
+        return {};
     });
 }
 
