@@ -18,6 +18,7 @@
 #include "adapters/questions/agent_socket.hpp"
 #include "adapters/questions/messages.hpp"
 #include "adapters/questions/records.hpp"
+#include "adapters/seed/staged_source.hpp"
 #include "adapters/status/status.hpp"
 
 namespace quorate::questions {
@@ -164,6 +165,10 @@ Result<Replay::Answer> Answerer::answer(const Replay&) const {
     const DiskReport log = QUORATE_TRY(
         disk::examine_log(files_.volume.root / "etcd", disk::running_wal_of(files_.volume)));
     return ReplayedLog{log.snapshot_index, log.v2_request};
+}
+
+Result<UsersVersion::Answer> Answerer::answer(const UsersVersion&) const {
+    return QUORATE_TRY(agent::users_on(files_.volume)).version();
 }
 
 Result<RenewCertificates::Answer> Answerer::answer(const RenewCertificates&) const {

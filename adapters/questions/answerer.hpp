@@ -54,6 +54,7 @@ class Answerer final : public Line {
     Result<Certificates::Answer> answer(const Certificates& asked) const;
     Result<RenewCertificates::Answer> answer(const RenewCertificates& asked) const;
     Result<Replay::Answer> answer(const Replay& asked) const;
+    Result<UsersVersion::Answer> answer(const UsersVersion& asked) const;
 
     Result<agent::SurveyedVolume> volume_for(const Survey& asked, const Scratch& copies) const;
 

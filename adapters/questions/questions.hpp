@@ -126,6 +126,13 @@ struct AcceptLoss {
     std::string folder;
 };
 
+// revisions::Users::version() of the replica's database, also while its etcd does not run.
+struct UsersVersion {
+    static constexpr const char* name = "users-version";
+    static constexpr Span work{};
+    using Answer = std::uint64_t;
+};
+
 // What can be salvaged of this cluster and epoch (adapters/seed/volume_survey.hpp).
 struct Survey {
     static constexpr const char* name = "survey";
@@ -196,7 +203,7 @@ struct Replay {
 
 using VolumeQuestion =
     std::variant<EtcdLog, FindProbe, Decisions, Journal, JournalRecords, SetAside, PurgeSetAside, AcceptLoss,
-                 Survey, Salvaged, SalvagedBytes, Certificates, RenewCertificates, Replay>;
+                 Survey, Salvaged, SalvagedBytes, Certificates, RenewCertificates, Replay, UsersVersion>;
 
 // For the questions below, `work` is all the time that the agent gets. A failure is `unavailable`
 // if the agent has not got the question, and `unknown` if it may have: then it may take effect.

@@ -164,7 +164,7 @@ class StagedBeginning final : public migration::MigrationTarget {
         if (survey.content.revision != state_.revision)
             return refused("differs from the old store", staging_->snapshot());
         const AuthStep auth =
-            QUORATE_TRY(agent::check_source(seed_, {staging_->snapshot(), {}, facts()}));
+            QUORATE_TRY(agent::check_source(seed_, {staging_->snapshot(), {}, facts()})).step;
         if (state_.phase != MigrationPhase::closing) return Ended{};
         if (auth == AuthStep::admit_agents) warn_(agent::admission_in_words());
         for (const std::string& key : survey.too_large)

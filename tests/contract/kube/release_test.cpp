@@ -317,6 +317,17 @@ TEST_F(ClientSecret, IsRepairedButAForeignOneIsLeftAlone) {
     EXPECT_EQ(secret(), foreign);
 }
 
+TEST_F(ClientSecret, NamesALaterUserOfItsOwnClientAndOfNoOther) {
+    const Json first = data_after(authority)["tls.crt"];
+    const auto after_annotation = [&](const std::string& user) {
+        must({"kubectl", "annotate", "--overwrite", "secret/q-client-vcluster",
+              "quorate/etcd-user=" + user});
+        return data_after(authority)["tls.crt"];
+    };
+    EXPECT_EQ(after_annotation("root"), first);
+    EXPECT_NE(after_annotation("vcluster.2"), first);
+}
+
 TEST_F(ClientSecret, FollowsTheAuthorityAndNeverStepsBack) {
     const Json first = data_after(authority);
     const auto both = pki::trust_next(authority).value();
