@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "core/facts/evidence.hpp"
+#include "core/rules/closed_cluster.hpp"
 #include "core/rules/content.hpp"
 #include "core/rules/readiness.hpp"
 #include "core/rules/record_edits.hpp"
@@ -31,9 +33,11 @@ std::vector<Parked> parked_causes(const State& state) {
         causes.push_back(
             {ParkedBy::operation, std::nullopt, state.restore.reason, state.restore.next_step});
     // While no member answers, an alarm may or may not stand, and no step for it can be taken.
-    if (state.alarm.phase == AlarmPhase::parked && content_is_doubted(facts))
-        causes.push_back(
-            {ParkedBy::content, std::nullopt, state.alarm.reason, state.alarm.next_step});
+    if (state.alarm.phase == AlarmPhase::parked && content_is_doubted(facts)) {
+        const Closure why = closure_named_by(accused(facts))
+                                .value_or(Closure{state.alarm.reason, state.alarm.next_step});
+        causes.push_back({ParkedBy::content, std::nullopt, why.reason, why.next_step});
+    }
     if (state.replica.phase == ReplicaPhase::parked)
         causes.push_back({ParkedBy::replica, self, state.replica.reason, state.replica.next_step});
     // When the replica itself can start again, the quorum may be back, so its cause comes first.

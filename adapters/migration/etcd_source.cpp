@@ -105,13 +105,12 @@ class EtcdSource final : public Source {
     }
 
     Result<revisions::LeaseTimes> leases_except(const std::set<std::int64_t>& known) override {
-        constexpr std::size_t leases_max = 1000;  // each lengthens the stop of writes
         const auto listed = client_->leases(source_deadline);
         const auto* ids = std::get_if<std::vector<std::int64_t>>(&listed);
         if (ids == nullptr) return failure_of(listed, name_);
         revisions::LeaseTimes others;
         for (const std::int64_t id : *ids) {
-            if (known.contains(id) || others.size() == leases_max) continue;
+            if (known.contains(id)) continue;
             const auto granted = client_->lease_granted(id, source_deadline);
             const auto* time = std::get_if<Span>(&granted);
             if (time == nullptr) return failure_of(granted, name_);
@@ -131,7 +130,7 @@ class EtcdSource final : public Source {
         bool is_damaged = false;
         for (const etcd::Alarm& alarm : *all) {
             if (alarm.kind != etcd::AlarmKind::corrupt) continue;
-            if (alarm.member != migration_mark) {
+            if (!is_mark_of_migration(alarm.member)) {
                 is_damaged = true;
                 continue;
             }
@@ -150,6 +149,12 @@ class EtcdSource final : public Source {
         const MemberStatus now = client_->status(source_deadline);
         if (!now.answers) return unavailable("does not answer", name_);
         return now.alarm_corrupt;
+    }
+
+    Result<Revision> last_write() override {
+        const auto answer = client_->committed_revision(source_deadline);
+        if (const auto* revision = std::get_if<Revision>(&answer)) return *revision;
+        return failure_of(answer, name_);
     }
 
     Result<bool> is_cluster(ClusterId id) override {
@@ -201,6 +206,15 @@ class EtcdSource final : public Source {
 std::unique_ptr<Source> etcd_source(std::shared_ptr<etcd::Client> client, std::string name,
                                     std::optional<EtcdInUse> in_use) {
     return std::make_unique<EtcdSource>(std::move(client), std::move(name), std::move(in_use));
+}
+
+// The mark comes first, because agents disarm an alarm for any other id that no member has.
+Result<void> close_own_cluster(etcd::Client& member, MemberId reason) {
+    for (const MemberId mark : {migration_mark, reason}) {
+        const auto armed = member.arm(mark, etcd::AlarmKind::corrupt, source_deadline);
+        if (!std::holds_alternative<Done>(armed)) return failure_of(armed, "this cluster");
+    }
+    return {};
 }
 
 }  // namespace quorate::migration

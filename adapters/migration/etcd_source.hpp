@@ -21,4 +21,8 @@ struct EtcdInUse {
 std::unique_ptr<Source> etcd_source(std::shared_ptr<etcd::Client> client, std::string name,
                                     std::optional<EtcdInUse> in_use = std::nullopt);
 
+// Makes a cluster of Quorate refuse writes, as a source does. `reason`: an id of
+// core/rules/migration_mark.hpp. Source::reopen() undoes it, and so does a restore.
+Result<void> close_own_cluster(etcd::Client& member, MemberId reason);
+
 }  // namespace quorate::migration

@@ -116,6 +116,11 @@ class KineSource final : public Source {
             return *count != 0;
         });
     }
+    Result<Revision> last_write() override {
+        return persist<Revision>(Span{}, [&]() -> Result<Revision> {
+            return Revision{QUORATE_TRY(database_->number("SELECT max(id) FROM kine"))};
+        });
+    }
     Result<std::vector<std::string>> clients() override {
         return persist<std::vector<std::string>>(Span{}, [&] { return database_->clients(); });
     }

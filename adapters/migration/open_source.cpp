@@ -16,6 +16,7 @@
 #include "adapters/base/password_file.hpp"
 #include "adapters/base/url.hpp"
 #include "adapters/base/wording.hpp"
+#include "adapters/disk/examine.hpp"
 #include "adapters/migration/etcd_source.hpp"
 #include "adapters/migration/kine_source.hpp"
 #include "adapters/migration/stopped_etcd.hpp"
@@ -157,6 +158,13 @@ Result<std::unique_ptr<Source>> open_source(const MigrationSource& source, const
     if (present(place)) return refused("is a file; did you mean sqlite:" + place + "?", place);
     return refused(std::string("is not a valid source; specify ") + migration_source_help,
                    without_secrets(place));
+}
+
+bool is_directory_of_running_etcd(const MigrationSource& source) {
+    return source.place.starts_with('/') &&
+           std::ranges::any_of(std::array{".", "etcd", "db/etcd", "server/db/etcd"}, [&](auto at) {
+               return disk::db_in_use(fs::path(source.place) / at).value_or(false);
+           });
 }
 
 Result<void> check_password_is_readable(const MigrationSource& source) {

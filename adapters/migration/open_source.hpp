@@ -21,6 +21,9 @@ Result<std::unique_ptr<Source>> open_source(const MigrationSource& source,
                                             const std::filesystem::path& scratch,
                                             const std::filesystem::path& etcd = {});
 
+// open_source() refuses such a directory.
+bool is_directory_of_running_etcd(const MigrationSource& source);
+
 // The files of this machine that open_source() uses.
 struct SourceFiles {
     std::filesystem::path store;  // a database or a data directory, which is written; empty: none

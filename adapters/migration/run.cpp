@@ -81,6 +81,7 @@ class RealMigration final : public MigrationPorts {
     TaskEnded with_circumstances(TaskEnded ended) {
         was_stopped_ |= ended.stop_requested = target_.stop_requested();
         ended.is_unattended = target_.is_unattended();
+        ended.target_runs = target_.runs();
         return ended;
     }
 
@@ -108,6 +109,10 @@ class RealMigration final : public MigrationPorts {
                 return target_.make_empty();
             case MigrationTask::hand_over:
                 return target_.hand_over();
+            case MigrationTask::close_target:
+                return target_.close();
+            case MigrationTask::open_target:
+                return target_.open(source_);
         }
         return refused("is not a task", "migration");
     }

@@ -26,6 +26,9 @@ class MigrationTarget {
     virtual Result<Ended> compare(Source& source) = 0;
     virtual Result<Ended> make_empty() = 0;
     virtual Result<Ended> hand_over() = 0;
+    // Only for a target that runs().
+    virtual Result<Ended> close() { return Ended{}; }
+    virtual Result<Ended> open(const std::function<Result<Source*>()>&) { return Ended{}; }
 
     // Lets other machines know a phase that is about to be saved. A failure keeps the run out of
     // it.
@@ -35,6 +38,7 @@ class MigrationTarget {
     // The fields of TaskEnded with these names.
     virtual bool stop_requested() { return false; }
     virtual bool is_unattended() { return false; }
+    virtual bool runs() { return false; }  // TaskEnded::target_runs
 };
 
 // Opens the source when a task first needs it.

@@ -58,10 +58,12 @@ class Source {
     // Takes writes again. Does nothing when it is not closed.
     virtual Result<void> reopen() = 0;
     virtual Result<bool> is_closed() = 0;
+    // The revision of its last write, also while it is open. 0: not known.
+    virtual Result<Revision> last_write() { return Revision{}; }
     // Whether it is the running etcd with this id. Unavailable: that is not known.
     virtual Result<bool> is_cluster(ClusterId) { return false; }
 
-    // At most a thousand of its other leases. No change shows a lease that has no key.
+    // All its other leases. No change shows a lease that has no key.
     virtual Result<revisions::LeaseTimes> leases_except(const std::set<std::int64_t>&) {
         return {};
     }

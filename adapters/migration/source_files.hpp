@@ -1,6 +1,6 @@
 // The password and the certificates of a source as a value, for a migration that runs in a pod.
 // They come from a person's machine, or from files that the chart's values name. The migration
-// keeps a copy, because it must open the old store again after a restart of the pod.
+// keeps a copy, because it must watch or open the old store after a restart of the pod.
 #pragma once
 
 #include <filesystem>

@@ -26,6 +26,7 @@ struct JsonFields<migration::MigrationEntry> {
         field("took_us", x.record.ended.took.us);
         field("stop_requested", x.record.ended.stop_requested);
         field("unattended", x.record.ended.is_unattended);
+        field("target_runs", x.record.ended.target_runs);
         field("detail", x.detail);
         field("rules", x.record.rules);
     }
@@ -158,6 +159,10 @@ Result<void> MigrationFiles::retire(OperationId id) const {
     if (const auto now = read_request(); now && (!*now || (*now)->id != id)) return {};
     QUORATE_TRY(remove_tree(request()));
     return sync(folder_);
+}
+
+bool MigrationFiles::need_process() const {
+    return present(request()) || (present(state()) && !present(unwatched()));
 }
 
 Result<std::optional<MigrationClaim>> MigrationFiles::read_claim() const {

@@ -3,6 +3,8 @@
 //     migration.json           plan, phase and journal; written under migration.lock
 //     migration-request.json   what a command has asked for, until that has ended
 //     migration-claim.json     on servers: which one keeps the migration; the only one they share
+//     migration-unwatched      the old store need not be watched
+//     credentials/             in a pod: of the old store (source_files.hpp)
 #pragma once
 
 #include <cstdint>
@@ -99,6 +101,11 @@ class MigrationFiles {
     std::filesystem::path request() const { return folder_ / "migration-request.json"; }
     std::filesystem::path claim() const { return folder_ / "migration-claim.json"; }
     std::filesystem::path lock() const { return folder_ / "migration.lock"; }
+    std::filesystem::path unwatched() const { return folder_ / "migration-unwatched"; }
+    std::filesystem::path credentials() const { return folder_ / "credentials"; }
+
+    // `quorate migrate run` has a request to carry out, or may have an old store to watch.
+    bool need_process() const;
 
     // nullopt: there is none.
     Result<std::optional<MigrationState>> read_state() const;

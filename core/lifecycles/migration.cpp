@@ -26,8 +26,17 @@ void note_pass(CopyProgress& progress, const TaskEnded& ended) {
 void fold(Migration& migration, const TaskEnded& ended) {
     const auto task = std::exchange(migration.task, std::nullopt);
     auto& progress = migration.progress;
-    migration.must_stop |= ended.stop_requested || ended.outcome == TaskOutcome::failed;
+    // Until the switch, no client has been sent to the target. So a target that does not answer
+    // must not keep the source closed.
+    const bool may_fail = task == close_target && migration.phase < MigrationPhase::switching;
+    migration.must_stop |=
+        ended.stop_requested || (ended.outcome == TaskOutcome::failed && !may_fail);
     migration.is_unattended = ended.is_unattended;
+    migration.target_runs = ended.target_runs;
+    if (!task && migration.phase == MigrationPhase::switching)
+        migration.target_may_be_closed = ended.target_runs;
+    if (task == close_target || task == open_target) migration.target_closed = ended.outcome;
+    if (task == copy) migration.target_closed = std::nullopt;  // also one that fails may open it
     if (task == reopen) migration.reopened = ended.outcome;
     if (task == hand_over) migration.handed_over = ended.outcome;
     if (ended.outcome != TaskOutcome::done) progress.reset();
@@ -41,6 +50,7 @@ void fold(Migration& migration, const TaskEnded& ended) {
             ++migration.copies;
             migration.target_is_empty = false;
             migration.reopened = migration.handed_over = std::nullopt;
+            migration.target_may_be_closed = false;
             progress.emplace().reached = ended.revision;
             return;
         case follow:
@@ -59,6 +69,16 @@ void fold(Migration& migration, const TaskEnded& ended) {
         case reopen:
         case hand_over:
             progress.reset();
+            return;
+        case close_target:
+            // A client may have written to the target just before it was closed.
+            migration.handed_over = std::nullopt;
+            migration.target_may_be_closed = true;
+            progress.reset();
+            return;
+        case open_target:
+            migration.target_closed = std::nullopt;
+            migration.target_may_be_closed = false;
             return;
     }
 }
@@ -79,6 +99,17 @@ bool clients_switch(const Migration& now) { return now.handed_over == TaskOutcom
 bool switch_is_pending(const Migration& now) { return now.handed_over == TaskOutcome::pending; }
 bool switch_is_unknown(const Migration& now) { return !now.handed_over; }
 bool cannot_finish(const Migration& now) { return must_stop(now) || lacks_copy(now); }
+bool target_is_open(const Migration& now) { return now.target_runs && !now.target_closed; }
+bool target_has_failed(const Migration& now) { return now.target_closed == TaskOutcome::failed; }
+bool stops_with_open_copy(const Migration& now) { return must_stop(now) && target_is_open(now); }
+bool copy_is_given_up(const Migration& now) { return cannot_finish(now) && target_is_open(now); }
+// A signal must not leave both stores closed.
+bool reverting_must_stop(const Migration& now) {
+    return must_stop(now) && (now.target_closed != TaskOutcome::done || now.reopened);
+}
+bool clients_need_target(const Migration& now) {
+    return clients_switch(now) && now.target_may_be_closed;
+}
 
 // The rows of the following conditions come after one that answers when there is no copy.
 bool is_far_behind(const Migration& now) {
@@ -124,12 +155,14 @@ constexpr Rule<Migration, Migration> rules[] = {
     {G02,  planned,   target_is_empty,    run<copy>,         copying,   "copies the source, which continues to serve"},
     {G03,  planned,   apply_is_wanted,    run<check_target>, planned,   "checks that the new cluster is empty"},
 
+    {G30,  copying,   stops_with_open_copy, run<close_target>, copying, "the migration stops; makes the new cluster refuse writes"},
     {wait, copying,   must_stop},
     {G04,  copying,   is_emptied,         nothing,           aborted,   "the new cluster is empty again"},
     {G05,  copying,   abort_is_wanted,    run<empty_target>, copying,   "sets aside the data that was copied to the new cluster"},
     {G06,  copying,   lacks_copy,         run<copy>,         copying,   "copies the source again"},
     {G07,  copying,   has_copy,           run<follow>,       following, "the new cluster is serving the copy; replays the changes made since the copy"},
 
+    {G31,  following, stops_with_open_copy, run<close_target>, following, "the migration stops; makes its copy refuse writes"},
     {wait, following, must_stop},
     {G08,  following, copied_too_often,   stop,              following, "the copy became outdated five times before the new cluster caught up; migrate at a quieter time"},
     {G09,  following, lacks_copy,         nothing,           copying,   "the copy in the new cluster cannot be brought up to date"},
@@ -141,6 +174,7 @@ constexpr Rule<Migration, Migration> rules[] = {
 
     {wait, closing,   reopening_failed},
     {G14,  closing,   is_reopened,        nothing,           following, "the source accepts writes again"},
+    {G32,  closing,   copy_is_given_up,   run<close_target>, closing,   "the switch did not finish; makes the copy refuse writes"},
     {G15,  closing,   cannot_finish,      run<reopen>,       closing,   "the switch did not finish; makes the source accept writes again"},
     {G16,  closing,   fence_was_passed,   stop,              closing,   "a client wrote to the source after it was closed to writes; stop that client and migrate again"},
     {G17,  closing,   lacks_last_changes, run<follow>,       closing,   "replays the last changes"},
@@ -150,15 +184,19 @@ constexpr Rule<Migration, Migration> rules[] = {
 
     {G26,  switching, switch_is_unknown,  run<hand_over>,    switching, "checks whether clients were switched to the new cluster"},
     {wait, switching, switch_is_pending},
+    {wait, switching, target_has_failed},
+    {G33,  switching, clients_need_target, run<open_target>, switching, "clients were switched; makes sure that the new cluster accepts their writes"},
     {G27,  switching, clients_switch,     stop,              done,      "the switch has begun; the migration is complete"},
     {wait, switching, reopening_failed},
+    {G34,  switching, target_is_open,     run<close_target>, switching, "no client was switched; makes the copy refuse writes"},
     {G28,  switching, may_be_closed,      run<reopen>,       switching, "no client was switched; makes the source accept writes again"},
     {G29,  switching, is_reopened,        nothing,           following, "the source accepts writes again"},
 
     {wait, done,      must_stop},
     {G21,  done,      abort_is_wanted,    nothing,           reverting, "reverts to the source; the new cluster keeps its data"},
 
-    {wait, reverting, must_stop},
+    {wait, reverting, reverting_must_stop},
+    {G35,  reverting, target_is_open,     run<close_target>, reverting, "makes the new cluster refuse writes"},
     {G22,  reverting, may_be_closed,      run<reopen>,       reverting, "makes the source accept writes again"},
     {G23,  reverting, is_reopened,        nothing,           aborted,   "clients can use the source again"},
 

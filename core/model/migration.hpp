@@ -18,7 +18,7 @@ enum class MigrationPhase : std::uint8_t {
     closing,    // the source may refuse writes
     switching,  // the source refuses writes, the target equals it, and clients may be switched
     done,       // the source refuses writes, and clients may use the target
-    reverting,  // after done: the source may take writes again
+    reverting,  // after done: the target may refuse writes, and then the source may take them
     aborted,    // the source takes writes
 };
 
@@ -31,7 +31,9 @@ enum class MigrationTask : std::uint8_t {
     check_fence,   // reads the newest revision of the source; fails if it takes writes
     reopen,        // makes the source take writes
     empty_target,
-    hand_over,  // lets clients switch to the target; fails if no client has switched
+    hand_over,     // lets clients switch to the target; fails if no client has switched
+    close_target,  // makes the target refuse writes, until a copy replaces its content
+    open_target,   // undoes that, unless the source takes writes
 };
 
 enum class TaskOutcome : std::uint8_t {
@@ -50,6 +52,9 @@ struct TaskEnded {
     Span took{};          // of `follow`: how long it wrote to the target
     bool stop_requested = false;
     bool is_unattended = false;  // a command is to switch the clients (--then), and none waits
+    // The target runs and may hold a copy, so clients could write to it. A staged snapshot does not
+    // run, and the journals of releases that never closed a target lack this.
+    bool target_runs = false;
 };
 
 // Of the current copy; a new copy starts without these.
@@ -72,11 +77,14 @@ struct Migration {
     bool must_stop = false;  // after a failure or a signal
     bool is_unattended = false;
     bool target_is_empty = false;
+    bool target_runs = false;
+    bool target_may_be_closed = false;  // by this run, or by an earlier one that was killed
     std::uint32_t copies = 0;
 
-    std::optional<CopyProgress> progress{};    // none: there is no copy that can be continued
-    std::optional<TaskOutcome> reopened{};     // none: not tried since the source was closed
-    std::optional<TaskOutcome> handed_over{};  // none: not tried in this run, with this copy
+    std::optional<CopyProgress> progress{};      // none: there is no copy that can be continued
+    std::optional<TaskOutcome> reopened{};       // none: not tried since the source was closed
+    std::optional<TaskOutcome> handed_over{};    // none: not tried in this run, with this copy
+    std::optional<TaskOutcome> target_closed{};  // the same
 };
 
 }  // namespace quorate

@@ -59,7 +59,7 @@ enum class RuleId : std::uint16_t {
     Q38, Q39, Q40, Q41, Q42, Q43, Q44, Q45, Q46, Q47, Q48, Q49, Q50,
     // migration: another store moves into etcd (core/lifecycles/migration.cpp)
     G01 = 1501, G02, G03, G04, G05, G06, G07, G08, G09, G10, G11, G12, G13, G14, G15, G16, G17, G18,
-    G19, G20, G21, G22, G23, G24, G25, G26, G27, G28, G29, G30,
+    G19, G20, G21, G22, G23, G24, G25, G26, G27, G28, G29, G30, G31, G32, G33, G34, G35,
     // request: a person's request gets into the record (core/lifecycles/request.cpp)
     O01 = 1601, O02, O03, O04, O05, O06, O07, O08, O09, O10, O11, O12, O13, O14, O15, O16,
     // restore (core/lifecycles/restore.cpp)

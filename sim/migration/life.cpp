@@ -21,8 +21,10 @@ enum class Mishap : std::uint8_t {
     slow_target,
     unfenced_writer,
     client_of_target,
-    lost_command,  // the one that is to run --then
-    slow_agents,   // of a pod, whose restore is the switch
+    lost_command,   // the one that is to run --then
+    slow_agents,    // of a pod, whose restore is the switch
+    failed_switch,  // --then fails, and may have sent clients to the target
+    late_client,    // one of those writes to the target, at any later moment
 };
 
 class MigrationWorld final : MigrationPorts {
@@ -32,6 +34,7 @@ class MigrationWorld final : MigrationPorts {
         for (std::uint64_t& percent : odds_)
             percent = below(3) != 0 ? 0 : below(4) != 0 ? 8 : 70;
         has_one_writer_ = below(3) == 0;
+        target_runs_ = below(4) != 0;
     }
 
     MigrationLife live() {
@@ -84,18 +87,23 @@ class MigrationWorld final : MigrationPorts {
     void command(bool aborts) {
         print("command", aborts ? "abort" : "apply");
         const MigrationPhase before = phase_;
-        is_killed_ = reopening_failed_ = is_unattended_ = has_copied_ = false;
+        is_killed_ = reopening_failed_ = is_unattended_ = has_copied_ = closing_failed_ = false;
         journal_.clear();
         time_of_write_ = milliseconds(happens(Mishap::slow_target) ? 120 : 10);
         if (phase_ == planned && happens(Mishap::client_of_target)) use_target();
-        run_migration(phase_, aborts, *this);
+        run_migration(phase_, aborts, *this, {.target_runs = may_hold_copy()});
 
         expect(migration_replays(before, aborts, journal_), "the journal does not replay");
         if (phase_ != closing && phase_ != switching && phase_ != reverting)
             expect(is_closed_ == (phase_ == done),
                    "the phase does not match whether the source accepts writes");
-        else if (!is_killed_ && !reopening_failed_ && !(phase_ == switching && is_handed_over_))
+        else if (!is_killed_ && !reopening_failed_ && !(closing_failed_ && phase_ != closing) &&
+                 !(phase_ == switching && is_handed_over_))
             expect(!is_closed_, "the command left the source closed to writes");
+        if (!is_killed_ && !closing_failed_ && (phase_ == copying || phase_ == following))
+            expect(!may_hold_copy() || target_is_closed_,
+                   "the command left its copy open to writes");
+        if (phase_ == done) expect(!target_is_closed_, "clients were switched to a closed target");
         if (phase_ == aborted && !target_is_used_)
             expect(target_.empty(), "abort left a copy in the target");
         pass(seconds(1));
@@ -104,6 +112,18 @@ class MigrationWorld final : MigrationPorts {
     void use_target() {
         target_[keys] = 1;
         target_is_used_ = true;
+    }
+
+    bool may_hold_copy() const { return target_runs_ && has_held_copy_; }
+
+    // At every moment: clients that were sent to the target never find both stores open.
+    void check_one_store_takes_writes() {
+        if (!clients_know_target_ || !target_runs_ || target_is_closed_) return;
+        expect(is_closed_, "both stores take writes");
+        if (!is_handed_over_ && happens(Mishap::late_client)) {
+            use_target();
+            is_handed_over_ = true;
+        }
     }
 
     // A killed command changes nothing more: its tasks fail, and it cannot save a phase.
@@ -129,6 +149,14 @@ class MigrationWorld final : MigrationPorts {
     }
 
     TaskEnded run(MigrationTask task) override {
+        check_one_store_takes_writes();
+        TaskEnded ended = run_with_faults(task);
+        check_one_store_takes_writes();
+        ended.target_runs = may_hold_copy();
+        return ended;
+    }
+
+    TaskEnded run_with_faults(MigrationTask task) {
         TaskEnded ended{TaskOutcome::failed};
         if (dies()) return ended;
         // It uses only files of its own, and finds out what has happened.
@@ -138,6 +166,10 @@ class MigrationWorld final : MigrationPorts {
         if (!happens(Mishap::lost_connection)) ended = carry_out(task);
         if (happens(Mishap::lost_connection)) ended.outcome = TaskOutcome::failed;
         if (task == MigrationTask::reopen) reopening_failed_ = ended.outcome != TaskOutcome::done;
+        if (task == MigrationTask::close_target) {
+            closing_failed_ = ended.outcome != TaskOutcome::done;
+            has_copied_ = false;
+        }
         ended.stop_requested = happens(Mishap::signal);
         ended.is_unattended = is_unattended_ = is_unattended_ || happens(Mishap::lost_command);
         return ended;
@@ -150,6 +182,8 @@ class MigrationWorld final : MigrationPorts {
         source_.await_writers();
         expect(target_ == source_.acknowledged(), "a key was lost, or a deleted key came back");
         expect(reached_ == source_.newest(), "the revisions of source and target differ");
+        clients_know_target_ = true;
+        if (target_runs_ && happens(Mishap::failed_switch)) return TaskOutcome::failed;
         is_handed_over_ = true;
         use_target();
         return happens(Mishap::slow_agents) ? TaskOutcome::pending : TaskOutcome::done;
@@ -163,7 +197,7 @@ class MigrationWorld final : MigrationPorts {
             source_.await_writers();
         }
         const bool follows = task == MigrationTask::follow || task == MigrationTask::compare;
-        if (follows && happens(Mishap::client_of_target)) target_[keys] = 1;
+        if (follows && !target_is_closed_ && happens(Mishap::client_of_target)) target_[keys] = 1;
     }
 
     static TaskEnded done_if(bool holds) {
@@ -178,7 +212,7 @@ class MigrationWorld final : MigrationPorts {
             case MigrationTask::copy:
                 empty_target();
                 read_source();
-                has_copied_ = true;
+                has_copied_ = has_held_copy_ = true;
                 pass(seconds(3));
                 return {TaskOutcome::done, Revision{reached_}};
             case MigrationTask::follow: {
@@ -200,13 +234,21 @@ class MigrationWorld final : MigrationPorts {
                     TaskOutcome::done,
                     Revision{flaw_ == TaskFlaw::trusts_the_fence ? reached_ : source_.newest()}};
             case MigrationTask::reopen:
-                expect(!is_handed_over_ || phase_ == reverting, "both stores take writes");
+                expect(!is_handed_over_ || phase_ == reverting,
+                       "the source was reopened unasked after clients had switched");
                 is_closed_ = false;
                 return {};
             case MigrationTask::hand_over:
                 return {hand_over()};
             case MigrationTask::empty_target:
                 empty_target();
+                has_held_copy_ = false;
+                return {};
+            case MigrationTask::close_target:
+                target_is_closed_ = flaw_ != TaskFlaw::leaves_the_copy_open;
+                return {};
+            case MigrationTask::open_target:
+                target_is_closed_ = target_is_closed_ && !is_closed_;
                 return {};
         }
         return {};
@@ -214,6 +256,8 @@ class MigrationWorld final : MigrationPorts {
 
     void empty_target() {
         expect(!target_is_used_, "data that clients wrote to the target was replaced");
+        // The replay needs an open target. By now a person has undone the switch that failed.
+        target_is_closed_ = clients_know_target_ = false;
         target_ = read_ = {};
         reached_ = 0;
     }
@@ -235,6 +279,10 @@ class MigrationWorld final : MigrationPorts {
     LiveKeys target_;
     bool target_is_used_ = false;
     bool is_handed_over_ = false;
+    bool target_runs_ = false;  // false: it is a staged snapshot until the switch, as in a pod
+    bool has_held_copy_ = false;
+    bool target_is_closed_ = false;
+    bool clients_know_target_ = false;
     Span time_of_write_;              // in the target
     MigrationPhase phase_ = planned;  // as saved
 
@@ -246,6 +294,7 @@ class MigrationWorld final : MigrationPorts {
     bool is_unattended_ = false;
     bool is_killed_ = false;
     bool reopening_failed_ = false;
+    bool closing_failed_ = false;  // of the target
 };
 
 }  // namespace

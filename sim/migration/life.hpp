@@ -3,7 +3,11 @@
 // succeed. It checks that
 //   - when a migration is done, the target has every acknowledged write and no deleted key;
 //   - the source refuses writes exactly in the phases that say so, also after a kill;
-//   - a command that ends by itself leaves the source open, unless it is done or cannot reach it;
+//   - a command that ends by itself leaves the source open, unless it is done or cannot reach one
+//   of
+//     the two stores;
+//   - once clients may have been sent to the target, the two stores never take writes at the same
+//     moment, wherever the command is killed; and a command that parks leaves its copy closed;
 //   - the source is not closed while no command waits to switch the clients, and is not reopened
 //     unasked after they have switched;
 //   - data that clients wrote to the target before or after a migration is never replaced;
@@ -26,6 +30,7 @@ enum class TaskFlaw : std::uint8_t {
     trusts_the_fence,
     skips_comparison,
     takes_any_target,
+    leaves_the_copy_open,
 };
 
 struct MigrationLife {

@@ -93,7 +93,7 @@ class WithK3s(WithMachines):
             self.start_k3s(server)
         server.cut_power()
         server.boot()
-        server.must(serving)
+        server.must(serving.replace("wait", "wait --for parked"))  # the export has closed the cluster
         again = server.attempt(line)
         if again.returncode != 0 and "test -e back.db" not in line:
             self.assertRegex(again.stderr, DONE)

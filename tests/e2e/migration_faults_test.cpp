@@ -16,6 +16,10 @@ void put_with_lease(Kine& kine, const std::string& key, int time_to_live) {
     ASSERT_TRUE(kine.write(key, put.str()));
 }
 
+bool cluster_is_closed(const Cluster& cluster) {
+    return cluster.serving_client()->status(seconds(30)).alarm_corrupt;
+}
+
 struct MigrationFault : MigrationUnderLoad,
                         testing::WithParamInterface<std::tuple<DatabaseKind, Moment>> {
     static std::string name(const testing::TestParamInfo<ParamType>& info) {
@@ -185,6 +189,7 @@ TEST_F(LongMigrationSwitch, ThatFailsReopensTheSourceAndIsRepeated) {
     start_apply("false");
     EXPECT_EQ(await_apply(), 1);
     expect_source_serves();
+    EXPECT_TRUE(cluster_is_closed(*cluster));
     ASSERT_EQ(apply_again(), 0);
     expect_migrated();
 }
@@ -206,6 +211,7 @@ TEST_F(LongMigrationSwitch, ThatIsKilledWithItsCommandAndItsProcessReopensTheSou
     });
     ASSERT_EQ(await_migration(*cluster), "following");
     expect_source_serves();
+    EXPECT_TRUE(cluster_is_closed(*cluster));
 }
 
 TEST_F(LongMigrationSwitch, ThatFailsAfterAClientHasSwitchedKeepsTheSourceClosed) {
@@ -230,7 +236,8 @@ using MigrationDone = MigrationUnderLoad;
 TEST_F(MigrationDone, DoesNotSwitchAgainAfterItsSourceWasReopened) {
     plan();
     ASSERT_EQ(apply_again(), 0);
-    ASSERT_EQ(run({quorate_binary(), "migrate", "abort", database->address()}).status, 0);
+    ASSERT_EQ(cluster->command({"migrate", "abort", database->address()}).status, 0);
+    EXPECT_TRUE(cluster_is_closed(*cluster));
     EXPECT_EQ(apply_again(), 5);
     const std::string status = cluster->command({"migrate", "status"}).out;
     EXPECT_NE(status.find("accepts writes again"), std::string::npos) << status;

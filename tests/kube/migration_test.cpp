@@ -103,9 +103,14 @@ TEST_F(Migration, TakesAnEtcdThatIsWrittenToWithTheFilesOfTheValuesAndGivesItBac
         return old.kubectl({"exec", "q-0", "--", "etcdctl", "put", "late", "x"}).status == 0;
     };
     EXPECT_FALSE(old_takes_writes());
+    const std::filesystem::path credentials = cluster().volume(0) / "migration/credentials";
+    EXPECT_TRUE(std::filesystem::exists(credentials / "client.key"));
+    migrate({"finish", "--approve", token});
+    EXPECT_FALSE(std::filesystem::exists(credentials));
     // With the files of this machine, as when pod 0 has lost its volume.
     migrate({"abort", "https://" + address, "--cert-dir", keys});
     EXPECT_TRUE(old_takes_writes());
+    EXPECT_NE(cluster().kubectl({"exec", "q-0", "--", "etcdctl", "put", "late", "x"}).status, 0);
 }
 
 TEST_F(Migration, ThatRunsIsInTheStatusKeepsARestoreOutAndOutlastsItsCommand) {
@@ -138,6 +143,18 @@ TEST_F(Migration, ThatRunsIsInTheStatusKeepsARestoreOutAndOutlastsItsCommand) {
         return plugin({"migrate", "status"}).out.find(": done") != std::string::npos;
     });
     EXPECT_EQ(cluster().etcdctl(0, {"get", "greeting"}), "greeting\nhello\n");
+
+    cluster().await("a write to the old store, before it is closed again", [&] {
+        old.etcdctl(0, {"alarm", "disarm"});
+        return old.kubectl({"exec", "q-0", "--", "etcdctl", "put", "late", "x"}).status == 0;
+    });
+    cluster().await("the split in the status", [&] {
+        return plugin({"status"}).out.find("accepts writes again after its migration") !=
+               std::string::npos;
+    });
+    const std::string token = Json::parse(plan.out)["plan_id"];
+    ASSERT_EQ(plugin({"migrate", "abort", "--approve", token}).status, 0);
+    EXPECT_FALSE(std::filesystem::exists(cluster().volume(0) / "migration/credentials"));
 }
 
 TEST_F(LongMigration, OfKineEndsByItselfWhereverAnAgentIsKilled) {

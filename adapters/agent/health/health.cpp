@@ -10,6 +10,7 @@
 #include "adapters/clock/clock.hpp"
 #include "adapters/disk/separate_wal.hpp"
 #include "adapters/status/causes.hpp"
+#include "adapters/status/split_note.hpp"
 #include "core/rules/operations.hpp"
 
 namespace quorate::agent {
@@ -66,6 +67,7 @@ struct Health::Findings {
     std::filesystem::path missing;
     std::filesystem::path open_db;
     // Only a full check finds these.
+    std::optional<Finding> split;
     int write_error = 0;
     std::optional<Span> sync_time;
     std::optional<etcd::Answer<Done>> read;
@@ -136,6 +138,7 @@ void Health::check(const State& state) {
         if (has_served) found.missing = missing_in(member, wal);
         if (!found.missing.empty()) found.open_db = process::deleted_but_open(pid, "db");
         if (full) {
+            found.split = split_noted_on(config_.paths.volume, config_.self);
             const Instant before = clock::since_boot();
             found.write_error = try_to_write(wal);
             if (has_served && found.missing.empty() && found.write_error == 0)
@@ -177,6 +180,10 @@ void Health::checked(const Findings& found) {
     if (found.sync_time) sync_times_.push_back(*found.sync_time);
     if (sync_times_.size() > sync_times_kept) sync_times_.erase(sync_times_.begin());
     if (!found.read) return;
+    if (found.split)
+        note(split_, *found.split, found.began);
+    else
+        split_.reset();
 
     const auto* refusal = std::get_if<Refused>(&*found.read);
     const bool was_read = std::holds_alternative<Done>(*found.read);
@@ -299,6 +306,8 @@ std::vector<Finding> Health::problems(const State& state) const {
         all.push_back(*refused_start_);
     for (const auto* found : {&run_.storage, &run_.connections, &run_.writes, &run_.authentication})
         if (*found) all.push_back(**found);
+    // An agent's causes hide what others see of its replica, which matters more while etcd is down.
+    if (split_ && state.process.phase == ProcessPhase::serving) all.push_back(*split_);
     // Without data, etcd is not restarted: the replica joins as a new member.
     if (!last_exit_ || state.replica.phase == ReplicaPhase::awaiting_admission) return all;
     if (crashes_.is_looping(clock::since_boot())) {

@@ -83,6 +83,7 @@ class Health {
     std::optional<Finding> last_exit_;
     std::optional<OutOfMemory> last_oom_;  // the cause of `last_exit_`, while it is shown
     std::optional<Finding> refused_start_;
+    std::optional<Finding> split_;  // adapters/status/split_note.hpp
     Run run_;
     std::vector<Span> sync_times_;  // the oldest first
     std::optional<Bytes> disk_free_;

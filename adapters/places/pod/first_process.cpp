@@ -93,9 +93,8 @@ class FirstProcess {
 
     // It does not run in the agent, so that it outlasts a restart of that.
     void tend_migration() {
-        migration_.allow_start(
-            !is_ending_ && agent_has_started() &&
-            present(migration::MigrationFiles(kube::pod_migration_dir).request()));
+        migration_.allow_start(!is_ending_ && agent_has_started() &&
+                               migration::MigrationFiles(kube::pod_migration_dir).need_process());
     }
 
     void before_start() {

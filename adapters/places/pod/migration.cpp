@@ -20,6 +20,7 @@
 #include "adapters/places/pod/vcluster.hpp"
 #include "adapters/revisions/import/kine.hpp"
 #include "adapters/seed/consent.hpp"
+#include "adapters/status/split_note.hpp"
 #include "core/rules/record_edits.hpp"
 
 namespace quorate::pod {
@@ -107,11 +108,12 @@ class KineFile final : public migration::Source {
 };
 
 Result<std::unique_ptr<migration::Source>> open_deployed(const DeployedEtcd& deployed,
-                                                         const fs::path& scratch) {
+                                                         const fs::path& scratch,
+                                                         Span patience = seconds(10)) {
     std::string asked;
     for (const std::string& url : deployed.members) {
         auto client = QUORATE_TRY(etcd::Client::create({url, ""}, deployed.tls));
-        if (client->status(seconds(10)).serves)
+        if (client->status(patience).serves)
             return migration::etcd_source(std::move(client), "etcd at " + url,
                                           migration::EtcdInUse{{url, deployed.tls}, scratch});
         asked += (asked.empty() ? "" : ", ") + url;
@@ -129,6 +131,30 @@ Result<void> must_still_be_closed(const std::optional<DeployedEtcd>& deployed) {
         "this cluster, remove migrateFromDeployedEtcd; to migrate again, first delete this "
         "cluster's data: docs/kubernetes/operate.md#remove",
         (*source)->name());
+}
+
+// Only reports. To go back, a person disarms the deployed etcd while this pod may still run, and
+// closing that etcd again would stop the rollback.
+void watch_deployed(const DeployedEtcd& deployed, const fs::path& volume, const Warn& warn,
+                    const std::stop_token& stop) {
+    std::mutex mutex;
+    std::unique_lock lock(mutex);
+    std::condition_variable_any stopped;
+    for (;;) {
+        stopped.wait_for(lock, stop, std::chrono::seconds(5), [] { return false; });
+        if (stop.stop_requested()) return;
+        if (!present(volume / completed_note)) continue;
+        // The pod's end waits for this call.
+        const auto source = open_deployed(deployed, {}, seconds(1));
+        if (!source || (*source)->is_closed().value_or(true)) continue;
+        const auto noted = agent::write_split_note(
+            volume, {"the deployed etcd",
+                     "to keep this cluster without the later writes of that etcd, remove "
+                     "migrateFromDeployedEtcd from the values; to go back, roll the release back",
+                     ""});
+        if (noted) return;
+        warn(text_of(noted.error()));
+    }
 }
 
 // The snapshot that the cluster is to begin with. A file cannot follow changes, so it is written
@@ -151,6 +177,7 @@ class StagedBeginning final : public migration::MigrationTarget {
         staging_.reset();
         staging_.emplace(QUORATE_TRY(agent::Staging::begin_in(folder_)));
         state_.revision = QUORATE_TRY(source.copy(staging_->snapshot()));
+        is_copy_of_closed_source_ = state_.phase == MigrationPhase::closing;
         return Ended{{TaskOutcome::done, state_.revision}};
     }
 
@@ -159,7 +186,11 @@ class StagedBeginning final : public migration::MigrationTarget {
         return Ended{{TaskOutcome::done, state_.revision}};
     }
 
-    Result<Ended> compare(migration::Source&) override {
+    Result<Ended> compare(migration::Source& source) override {
+        // A lease that was granted after the copy has made no revision.
+        if (state_.phase == MigrationPhase::closing && !is_copy_of_closed_source_ &&
+            !QUORATE_TRY(source.leases_except({})).empty())
+            QUORATE_TRY(copy(source));
         const auto survey = QUORATE_TRY(migration::survey(staging_->snapshot()));
         if (survey.content.revision != state_.revision)
             return refused("differs from the old store", staging_->snapshot());
@@ -212,6 +243,7 @@ class StagedBeginning final : public migration::MigrationTarget {
     const Warn& warn_;
     const fs::path folder_ = seed_.volume.root / staged_copy;
     std::optional<agent::Staging> staging_;
+    bool is_copy_of_closed_source_ = false;
 };
 
 class WithMigrated final : public Conditions {
@@ -257,6 +289,12 @@ Result<void> PodMigration::begin(agent::AgentConfig& agent) {
             return {};
         return must_still_be_closed(deployed_);
     }
+    if (deployed_)
+        watching_ = std::jthread([this](const std::stop_token& stop) {
+            watch_deployed(*deployed_, seed_.volume.root, warn_, stop);
+        });
+    else if (present(seed_.volume.root / completed_note))
+        static_cast<void>(agent::remove_split_note(seed_.volume.root));
     const migration::MigrationFiles files(seed_.volume.root);
     migration::MigrationState state =
         QUORATE_TRY(files.read_state()).value_or(migration::MigrationState{});
@@ -376,6 +414,7 @@ void PodMigration::await_restore(const std::stop_token& stop) {
 }
 
 Result<void> PodMigration::end() {
+    watching_ = {};
     awaiting_ = {};
     if (!restore_has_failed_) return {};
     if (QUORATE_TRY(advance()))

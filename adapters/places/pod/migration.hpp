@@ -61,6 +61,7 @@ class PodMigration {
     agent::Seed seed_;
     bool restore_has_failed_ = false;
     std::jthread awaiting_;
+    std::jthread watching_;  // the deployed etcd, which must stay closed
 };
 
 // Adds the condition Migrated to the agent's conditions once a migration is complete on this

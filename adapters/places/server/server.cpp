@@ -155,7 +155,7 @@ class Server {
         const bool may_migrate =
             replication_.view().is_confirmed || clock::since_boot() >= migrates_alone_at_;
         migration_.allow_start(may_migrate &&
-                               present(migration::MigrationFiles(layout_.cluster()).request()));
+                               migration::MigrationFiles(layout_.cluster()).need_process());
     }
 
     // An etcd may have outlived its agent.

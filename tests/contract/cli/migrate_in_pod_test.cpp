@@ -9,6 +9,8 @@
 
 #include "adapters/machine/desired.hpp"
 #include "adapters/machine/record.hpp"
+#include "adapters/status/split_note.hpp"
+#include "core/rules/migration_mark.hpp"
 #include "tests/e2e/support/ports.hpp"
 #include "tests/e2e/support/writer.hpp"
 #include "tests/support/etcd.hpp"
@@ -263,6 +265,16 @@ TEST_F(FromDeployedEtcd, HasEveryWriteThatWasAcknowledged) {
         ASSERT_FALSE(pod.start(deployed(), agent_starts, replica));
         EXPECT_THAT(pod.said(replica), HasSubstr("accepting writes again"));
     }
+}
+
+using LongFromDeployedEtcd = FromDeployedEtcd;
+
+TEST_F(LongFromDeployedEtcd, ThatIsOpenedAgainIsNotedForTheAgent) {
+    ASSERT_TRUE(pod.start(deployed())) << pod.said();
+    etcd::test::must(
+        old.at(0).client().disarm(migration_mark, etcd::AlarmKind::corrupt, etcd::test::patience));
+    EXPECT_TRUE(test::eventually(
+        [&] { return agent::split_noted_on(pod.volume, Ordinal{0}).has_value(); }));
 }
 
 TEST_F(FromDeployedEtcd, TakesWritesAgainWhenTheRestoreFails) {

@@ -268,6 +268,16 @@ TEST_F(RepeaterOfLeases, GetsThoseWithoutKeysFromAClosedSource) {
     EXPECT_EQ(etcd::test::must(etcd.client().lease_granted(8, etcd::test::patience)), hours(2));
 }
 
+TEST_F(RepeaterOfLeases, GetsMoreThanAThousandWithoutKeys) {
+    constexpr std::size_t count = 1100;
+    for (std::size_t number = 0; number < count; ++number)
+        grant(100 + static_cast<std::int64_t>(number), hours(2));
+    must(source->close());
+    must(repeater->add_leases(etcd.client(),
+                              must(source->leases_except(repeater->leases_with_keys()))));
+    EXPECT_EQ(etcd::test::must(etcd.client().leases(etcd::test::patience)).size(), count + 1);
+}
+
 TEST_F(RepeaterOfLeases, NeedsANewCopyWhenAnIdHasAnotherTime) {
     const std::string url = old.at(0).endpoint().client_url;
     ASSERT_EQ(test::run({"etcdctl", "--endpoints", url, "lease", "revoke", "7"}).status, 0);

@@ -209,7 +209,9 @@ TEST_F(LongMigratingServers, BeginAgainAfterARollbackOnceTheirKeysAreDeleted) {
     ASSERT_EQ(apply.await_exit(), 0);
     server.must({"migrate", "abort", "--approve", token});
     EXPECT_TRUE(old_writer->goes_on());
-    run({"sh", "-ec", text_of(server.layout().client_env()) + "etcdctl del '' --from-key"});
+    run({"sh", "-ec",
+         text_of(server.layout().client_env()) +
+             "etcdctl alarm disarm; etcdctl del '' --from-key"});
     start_apply(server);
     ASSERT_EQ(apply.await_exit(), 0);
     old_writer->stop();

@@ -113,6 +113,11 @@ std::string command_to_reopen(const std::string& source) {
     return "quorate migrate abort " + as_word(source);
 }
 
+std::string command_to_finish(const machine::Layout& layout,
+                              const migration::MigrationState& state) {
+    return migrate_command(layout, "finish", " --approve " + as_word(state.token));
+}
+
 migration::MigrationFiles migration_files(const machine::Layout& layout) {
     return migration::MigrationFiles(is_pod(layout) ? kube::pod_migration_dir : layout.cluster());
 }
@@ -137,7 +142,8 @@ std::filesystem::path note_of_reopened_source(const machine::Layout& layout) {
 }
 
 bool source_was_reopened(const machine::Layout& layout, const migration::MigrationState& state) {
-    return read_file(note_of_reopened_source(layout)).value_or(std::nullopt) == state.token;
+    return !present(migration_files(layout).unwatched()) &&
+           read_file(note_of_reopened_source(layout)).value_or(std::nullopt) == state.token;
 }
 
 std::optional<MigrationReport> unfinished_migration(const machine::Layout& layout) {
@@ -165,8 +171,11 @@ std::optional<MigrationReport> unfinished_migration(const machine::Layout& layou
     if (state->phase == MigrationPhase::done && !(request && request->aborts)) {
         report.go_back += " --approve " + as_word(state->token);
         if (source_was_reopened(layout, *state)) {
-            report.step = "the old store accepts writes again, so this cluster may be out of date";
-            report.go_on.clear();
+            report.step =
+                "the old store accepts writes again, or has done so, and this cluster may be out "
+                "of date. To keep this cluster without the old store's later writes, stop the old "
+                "store, and continue. To keep the old store without this cluster's writes, cancel";
+            report.go_on = command_to_finish(layout, *state);
             return report;
         }
         if (!clients.is_unfinished()) return std::nullopt;

@@ -38,8 +38,11 @@ MigrationReport report_of(const machine::Layout& layout, const OthersMigration& 
 tl::unexpected<Failure> kept_elsewhere(const machine::Layout& layout, const OthersMigration& other,
                                        const std::string& verb);
 std::string command_to_reopen(const std::string& source);
+std::string command_to_finish(const machine::Layout& layout,
+                              const migration::MigrationState& state);
 
-// `apply` writes the plan id there when it finds that the old store is open after the switch.
+// Gets the plan id when the old store is found open after the switch. It counts until the watch of
+// that store ends (server/source_watch.hpp).
 std::filesystem::path note_of_reopened_source(const machine::Layout& layout);
 bool source_was_reopened(const machine::Layout& layout, const migration::MigrationState& state);
 

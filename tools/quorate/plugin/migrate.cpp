@@ -91,6 +91,11 @@ void add_migrate(const Verb& program) {
                       "only makes this store accept writes again, for example when pod 0 has lost "
                       "its volume");
     add_timeout(abort);
+
+    add("finish",
+        "says that the old store is gone; pod 0 stops watching it, and deletes its credentials")
+        .add_option("--approve", arguments->token, "id of the plan")
+        .required();
 }
 
 }  // namespace quorate::cli::kubectl

@@ -10,6 +10,7 @@
 #include "adapters/config/quota.hpp"
 #include "adapters/config/settings.hpp"
 #include "adapters/migration/client_switch.hpp"
+#include "adapters/migration/etcd_source.hpp"
 #include "adapters/migration/open_source.hpp"
 #include "adapters/migration/repeater.hpp"
 #include "adapters/migration/run.hpp"
@@ -19,6 +20,8 @@
 #include "adapters/revisions/snapshot_writer.hpp"
 #include "adapters/servers/local_files.hpp"
 #include "adapters/status/findings.hpp"
+#include "core/rules/migrated_source.hpp"
+#include "core/rules/migration_mark.hpp"
 #include "core/rules/shared_migration.hpp"
 #include "tools/quorate/accept_loss.hpp"
 #include "tools/quorate/home.hpp"
@@ -28,6 +31,7 @@
 #include "tools/quorate/remote/agents.hpp"
 #include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/remote/operation.hpp"
+#include "tools/quorate/server/source_watch.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -90,6 +94,9 @@ class RunningCluster final : public migration::MigrationTarget {
                (now && (!*now || (*now)->id != request_.id));
     }
     bool is_unattended() override { return !request_.then.empty() && !switch_.is_attended(); }
+    bool runs() override {
+        return state_.revision != Revision{} || source_needs_watching(state_.phase);
+    }
 
     // The first phase is shared by check_empty(), and the last ones with the result.
     Result<void> share(MigrationPhase phase) override {
@@ -124,6 +131,8 @@ class RunningCluster final : public migration::MigrationTarget {
     Result<Ended> copy(migration::Source& source) override {
         const ServingMember member = QUORATE_TRY(await_leader());
         QUORATE_TRY(must_have_no_client_writes(*member.client));
+        filled_ = {};
+        closed_.reset();
         const auto write = [&](const std::filesystem::path& to) -> Result<void> {
             repeater_ = QUORATE_TRY(migration::Repeater::begin(source, to));
             return {};
@@ -200,6 +209,11 @@ class RunningCluster final : public migration::MigrationTarget {
         if (!repeater_) {
             if (switch_.withdraw_offer()) return await_switch();
             // While this machine was off, a person may have switched the clients.
+            // Only the answer of a closed cluster is final, and the rules ask again for that.
+            if (closed_)
+                return has_client_writes(*closed_->member, closed_->revision)
+                           ? Ended{}
+                           : Ended{{TaskOutcome::needs_copy}};
             const auto member = cluster_->member(MemberChoice::leader);
             if (!member ||
                 !has_client_writes(*member->client, member->client->status(ask_deadline).revision))
@@ -216,6 +230,61 @@ class RunningCluster final : public migration::MigrationTarget {
         return unavailable("the command that was to run --then has ended, or is suspended", "");
     }
 
+    Result<Ended> close() override {
+        const bool is_needed = state_.phase >= MigrationPhase::switching;
+        // Also a run that must stop tries once.
+        Result<void> closed = close_once(is_needed);
+        Polling polling(*cluster_, std::min(request_.timeout, outage_max));
+        while (!closed && is_needed && !stop_requested() && polling.next())
+            closed = close_once(is_needed);
+        if (closed) return Ended{};
+        std::string what =
+            "the new cluster may still accept writes (" + text_of(closed.error()) + ")";
+        if (is_needed)
+            what +=
+                ", so the old store stays closed; bring the new cluster back, and repeat this "
+                "command. Only if that cluster is gone for good, run with the options of your "
+                "plan: " +
+                migrate_command(layout_, "abort", " " + as_word(state_.source.place));
+        return unavailable(what, "");
+    }
+
+    Result<void> close_once(bool is_needed) {
+        const ServingMember leader = QUORATE_TRY(cluster_->member(MemberChoice::leader));
+        if (!is_needed) QUORATE_TRY(must_hold_own_copy(leader));
+        QUORATE_TRY(migration::close_own_cluster(
+            *leader.client,
+            state_.phase == MigrationPhase::reverting ? reverted_mark : outdated_mark));
+        const Revision last =
+            QUORATE_TRY(migration::etcd_source(leader.client, "the new etcd")->last_write());
+        closed_ = {leader.client, last};
+        repeater_.reset();
+        return {};
+    }
+
+    // An alarm would hold up a restore that runs, and must not hit what another server or a person
+    // has put into the cluster since.
+    Result<void> must_hold_own_copy(const ServingMember& member) {
+        const auto last = QUORATE_TRY(last_operation(*cluster_));
+        if (last && !has_ended(*last) && std::holds_alternative<Restore>(last->what))
+            return unavailable("a restore is running", "");
+        if (others_migration(layout_) ||
+            (filled_ != ClusterId{} && filled_ != member.origin.etcd_cluster))
+            return refused("it no longer holds the copy of this migration", "");
+        return {};
+    }
+
+    Result<Ended> open(const migration::OpenSource& source) override {
+        const ServingMember leader = QUORATE_TRY(await_leader());
+        const auto own = migration::etcd_source(leader.client, "the new etcd");
+        if (!QUORATE_TRY(own->is_closed())) return Ended{};
+        migration::Source& old = *QUORATE_TRY(source());
+        if (!QUORATE_TRY(old.is_closed()))
+            return Ended{{}, old.name() + " accepts writes, so the new cluster stays closed"};
+        QUORATE_TRY(own->reopen());
+        return Ended{};
+    }
+
     // Fails if --then has failed or was killed, and no client has switched. In any doubt the switch
     // counts, because two stores that accept writes would split the data.
     Result<Ended> await_switch() {
@@ -226,7 +295,7 @@ class RunningCluster final : public migration::MigrationTarget {
             return Ended{};
         return unavailable(
             "--then has not succeeded, and no client has written to the new cluster; undo what "
-            "--then has changed, because the copy in the new cluster is no longer kept up to date",
+            "--then has changed, so that the clients use the old store",
             "");
     }
 
@@ -248,7 +317,7 @@ class RunningCluster final : public migration::MigrationTarget {
     void during(const std::function<void()>& call) override {
         const auto called = std::async(std::launch::async, call);
         while (called.wait_for(std::chrono::milliseconds(500)) != std::future_status::ready)
-            repeater_->renew_leases(*leader_);
+            if (repeater_) repeater_->renew_leases(*leader_);
     }
 
     // Moves on to the next leader when the member fails.
@@ -378,8 +447,13 @@ class RunningCluster final : public migration::MigrationTarget {
     const Ordinal seed_ = migration_replica(layout_);
     std::optional<migration::Repeater> repeater_;
     std::shared_ptr<etcd::Client> leader_;
-    ClusterId filled_;    // the etcd cluster that began with the copy; 0: not known yet
-    Instant closing_at_;  // since boot
+    struct Closed {
+        std::shared_ptr<etcd::Client> member;
+        Revision revision;
+    };
+    std::optional<Closed> closed_;  // by this process
+    ClusterId filled_;              // the etcd cluster that began with the copy; 0: not known yet
+    Instant closing_at_;            // since boot
     Instant ready_at_;
     bool is_stopped_ = false;
     bool was_refused_ = false;
@@ -393,8 +467,13 @@ class RequestedMigration {
 
     // Saves the result before its memory is freed, which would lengthen the stop of writes.
     Result<void> serve() {
+        // After `migrate finish`, a request that is refused must not begin the watch again.
+        if (state_.phase != MigrationPhase::done)
+            static_cast<void>(remove_tree(files_.unwatched()));
         const migration::MigrationResult ended = carry_out();
         if (ended.exit != 0 && migration_is_interrupted != 0) return {};
+        // If this fails, the next process tries again.
+        if (!source_needs_watching(state_.phase)) static_cast<void>(end_watch(layout_, state_));
         state_.result = ended;
         state_.waits_for.clear();
         // Without a majority, the others learn of it with the next request.
@@ -497,11 +576,18 @@ class RequestedMigration {
                           "new cluster since. To use the old store again without these writes, add "
                           "--approve " +
                               state_.token);
+        const bool reverts =
+            state_.phase == MigrationPhase::done || state_.phase == MigrationPhase::reverting;
+        // The new cluster is closed first, which must not leave the clients without any store.
+        if (state_.phase == MigrationPhase::done)
+            if (const auto opened = source(); !opened)
+                return result(FailureCause::other, opened.error());
         if (auto ended = run(true); !ended) return result(FailureCause::other, ended.error());
         if (is_taken_over(state_))
             return success("the migration is cancelled; if the old store refuses writes, run: " +
                            command_to_reopen(state_.source.place));
-        return success(state_.source.place + " accepts writes as before");
+        return success(state_.source.place + " accepts writes as before" +
+                       (reverts ? "; the new cluster keeps its data, and refuses writes" : ""));
     }
 
     const machine::Layout& layout_;

@@ -1,6 +1,6 @@
 // The process that carries out a request of `migrate apply` or `migrate abort`. The server, or the
 // first process of a pod, starts it as `quorate migrate run` while there is a request, also after a
-// kill.
+// kill. Between requests the same process watches the old store (source_watch.hpp).
 #pragma once
 
 #include "adapters/machine/layout.hpp"

@@ -10,10 +10,13 @@
 #include "adapters/base/scratch.hpp"
 #include "adapters/json/text.hpp"
 #include "adapters/migration/client_switch.hpp"
+#include "adapters/migration/etcd_source.hpp"
 #include "adapters/migration/former_store.hpp"
 #include "adapters/migration/open_source.hpp"
 #include "core/base/names.hpp"
 #include "core/explain.hpp"
+#include "core/rules/migrated_source.hpp"
+#include "core/rules/migration_mark.hpp"
 #include "core/rules/shared_migration.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/cli/umask.hpp"
@@ -22,10 +25,12 @@
 #include "tools/quorate/migration/report.hpp"
 #include "tools/quorate/places/local.hpp"
 #include "tools/quorate/print/output.hpp"
+#include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/remote/last_words.hpp"
 #include "tools/quorate/remote/operation.hpp"
 #include "tools/quorate/server/migration.hpp"
 #include "tools/quorate/server/replacement.hpp"
+#include "tools/quorate/server/source_watch.hpp"
 #include "tools/quorate/verbs/migrate_plan.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
@@ -52,7 +57,12 @@ bool source_is_reopened(const machine::Layout& layout, const migration::Migratio
     return !own || !(*source)->is_cluster(own->origin.etcd_cluster).value_or(true);
 }
 
-// One `apply` or `abort`.
+// Comes before the old store is opened, by this command or by a person.
+Result<void> close_for_the_way_back(const ServingMember& member) {
+    return from_cluster(migration::close_own_cluster(*member.client, reverted_mark));
+}
+
+// One `apply`, `abort` or `finish`.
 class MigrationCommand {
   public:
     explicit MigrationCommand(const MigrateArguments& arguments) : arguments_(arguments) {}
@@ -73,6 +83,12 @@ class MigrationCommand {
             return failure_of(FailureCause::refusal,
                               std::string("the plan id does not match the latest plan; run ") +
                                   (is_pod(layout_) ? "kubectl " : "") + "quorate migrate plan");
+        if (state.phase == MigrationPhase::aborted && lacks_credentials(layout_, state))
+            return failure_of(
+                FailureCause::refusal,
+                "the abort has deleted the credentials of the old store; begin with " +
+                    migrate_command(layout_, "plan", " " + as_word(state.source.place)) +
+                    ", and the options of your last plan");
         if (!arguments_.then.empty()) {
             auto lock = QUORATE_TRY(with_cause(FailureCause::refusal, clients_.attend()));
             attendance_.emplace(std::move(lock));
@@ -96,8 +112,40 @@ class MigrationCommand {
         QUORATE_TRY(must_own(layout_));
         QUORATE_TRY(must_be_home(layout_));
         if (const auto other = others_migration(layout_)) return abort_for_lost_keeper(*other);
-        QUORATE_TRY(as_input(planned()));
+        const auto state = QUORATE_TRY(as_input(planned()));
+        if (state.phase == MigrationPhase::done && lacks_credentials(layout_, state))
+            return failure_of(
+                FailureCause::refusal,
+                "the credentials of the old store were deleted. To use that store "
+                "again without the writes made since the switch, run with the options "
+                "of your plan: " +
+                    migrate_command(layout_, "abort", " " + as_word(state.source.place)));
         return ask_and_watch(true);
+    }
+
+    Result<void> finish() {
+        QUORATE_TRY(must_own(layout_));
+        QUORATE_TRY(must_be_home(layout_));
+        if (const auto other = others_migration(layout_))
+            return kept_elsewhere(layout_, *other, "finish");
+        QUORATE_TRY(as_input(planned()));
+        const auto unfinished = [&] {
+            return failure_of(FailureCause::refusal, "this migration is not complete; see " +
+                                                         migrate_command(layout_, "status"));
+        };
+        if (present(files_.request())) return unfinished();
+        const auto alone = QUORATE_TRY(machine::FileLock::wait(files_.lock()));
+        const auto state = QUORATE_TRY(planned());
+        if (state.phase != MigrationPhase::done) return unfinished();
+        if (state.token != arguments_.token)
+            return failure_of(FailureCause::refusal, "the plan id does not match; run " +
+                                                         command_to_finish(layout_, state));
+        const bool had_credentials = present(files_.credentials());
+        QUORATE_TRY(end_watch(layout_, state));
+        std::cout << state.source.place << " is no longer watched"
+                  << (had_credentials ? ", and pod 0 has deleted its credentials" : "")
+                  << std::endl;
+        return {};
     }
 
   private:
@@ -112,6 +160,14 @@ class MigrationCommand {
                 "the server that could check the old store is lost; switch the clients yourself, "
                 "and leave this option out",
                 "--then");
+        // The keeper may have been lost after it had closed the copy, and before it opened the
+        // source.
+        if (other.claim.phase == MigrationPhase::switching) {
+            const auto leader =
+                QUORATE_TRY(from_cluster(local_remote(layout_)->member(MemberChoice::leader)));
+            QUORATE_TRY(
+                from_cluster(migration::etcd_source(leader.client, "this cluster")->reopen()));
+        }
         migration::MigrationClaim done = other.claim;
         done.server_id = 0;
         done.phase = MigrationPhase::done;
@@ -134,9 +190,12 @@ class MigrationCommand {
                               "clients may have switched, and written to the new cluster. To use "
                               "the old store again without these writes, add --approve " +
                                   as_word(claim.token));
+        const auto leader =
+            QUORATE_TRY(from_cluster(local_remote(layout_)->member(MemberChoice::leader)));
+        QUORATE_TRY(close_for_the_way_back(leader));
         QUORATE_TRY(from_cluster(replace_claim(layout_, claim, std::nullopt)));
-        std::cout << "the migration is cancelled, and the new cluster keeps its data. Stop its "
-                     "clients; then, if the old store refuses writes, run: "
+        std::cout << "the migration is cancelled; the new cluster keeps its data, and refuses "
+                     "writes. If the old store refuses writes too, run: "
                   << command_to_reopen(claim.source) << std::endl;
         return {};
     }
@@ -247,11 +306,19 @@ class MigrationCommand {
         if (result.exit == 0) {
             std::cout << result.message << std::endl;
             if (const auto state = migration_files(layout_).read_state().value_or(std::nullopt);
-                state && state->phase == MigrationPhase::done)
+                state && state->phase == MigrationPhase::done) {
                 print_where_clients_connect();
+                std::cout << "once the old store is gone, run: "
+                          << command_to_finish(layout_, *state) << std::endl;
+            }
             return {};
         }
         const auto ended = printed_now(cause_of_exit_code(result.exit), result.message);
+        // The migration counts as running until its process has deleted the request.
+        Polling(seconds(5), milliseconds(20)).until([&] {
+            const auto request = files_.read_request().value_or(std::nullopt);
+            return !request || request->id != result.request;
+        });
         if (const auto report = unfinished_migration(layout_); report && !report->runs)
             std::cerr << next_steps(*report);
         return ended;
@@ -294,9 +361,11 @@ class MigrationCommand {
     // The restart in --then may be what opens it: k3s disarms all alarms. It may have taken writes
     // even if it is gone by now, so the finding is kept.
     Result<void> check_source_stays_closed(const migration::MigrationState& state) const {
+        if (!present(files_.unwatched())) QUORATE_TRY(look_at_source(layout_, state));
         if (source_is_reopened(layout_, state))
             QUORATE_TRY(replace_file(note_of_reopened_source(layout_), state.token));
-        if (!source_was_reopened(layout_, state)) return {};
+        else if (!source_was_reopened(layout_, state))
+            return {};
         return failure_of(
             FailureCause::refusal,
             state.source.place +
@@ -358,11 +427,16 @@ Result<void> status(const MigrateArguments& arguments) {
     }
     std::cout << now.source.place << ": " << name_of_enumerator(now.phase);
     if (now.revision != Revision{}) std::cout << ", at revision " << now.revision.value;
-    if (now.phase == MigrationPhase::done)
+    if (now.phase == MigrationPhase::done && present(files.unwatched()))
+        std::cout << "; the old store is no longer watched";
+    else if (now.phase == MigrationPhase::done)
         std::cout
             << (source_is_reopened(layout, now)
                     ? "; the old store accepts writes again, so this cluster may be out of date"
-                    : "; an API server that still uses this store cannot write");
+                    : "; an API server that still uses this store cannot write")
+            << (files.folder() == migration_files(layout).folder()
+                    ? "\nonce the old store is gone, run: " + command_to_finish(layout, now)
+                    : "");
     else if (now.result.exit != 0)
         std::cout << "; the last attempt failed: " << now.result.message;
     std::cout << std::endl;
@@ -377,7 +451,18 @@ Result<void> explain_migration(const MigrateArguments& arguments) {
     return replay_migration(files, false);
 }
 
-// An old store whose new cluster is gone.
+// Whether the clients of this store may have been switched to the cluster of this directory.
+bool was_migrated_here(const machine::Layout& layout, const migration::MigrationSource& source) {
+    const auto is_it = [place = with_absolute_paths(source).place](const std::string& other) {
+        return place.substr(0, place.find('?')) == other.substr(0, other.find('?'));
+    };
+    if (const auto other = others_migration(layout))
+        return source_needs_watching(other->claim.phase) && is_it(other->claim.source);
+    const auto state = migration_files(layout).read_state().value_or(std::nullopt);
+    return state && source_needs_watching(state->phase) && is_it(state->source.place);
+}
+
+// An old store whose new cluster is gone. If that cluster does serve, it is closed first.
 Result<void> reopen(const MigrateArguments& arguments) {
     // Its keeper would not notice, and might switch the clients all the same.
     const machine::Layout layout = home_at(arguments.dir);
@@ -386,6 +471,15 @@ Result<void> reopen(const MigrateArguments& arguments) {
         other->keeper == OthersMigration::Keeper::answers)
         return kept_elsewhere(layout, *other, "abort");
     const std::string& place = arguments.named.source.place;
+    bool may_be_open = was_migrated_here(layout, arguments.named.source);
+    const auto close_new_cluster = [&]() -> Result<void> {
+        if (!std::exchange(may_be_open, false)) return {};
+        const auto leader = local_remote(layout)->member(MemberChoice::leader);
+        if (!leader) return {};
+        QUORATE_TRY(close_for_the_way_back(*leader));
+        std::cout << "the new cluster keeps its data, and refuses writes" << std::endl;
+        return {};
+    };
     if (!is_pod(layout) && (place.starts_with('/') || place.starts_with("sqlite:"))) {
         const migration::FormerStore store(place);
         if (is_installed(layout) && place.starts_with('/') &&
@@ -395,6 +489,7 @@ Result<void> reopen(const MigrateArguments& arguments) {
                 "server uninstall",
                 place);
         QUORATE_TRY(as_input(check_root_may_write(place)));
+        QUORATE_TRY(close_new_cluster());
         QUORATE_TRY(store.reopen());
     }
     std::error_code error;
@@ -403,6 +498,7 @@ Result<void> reopen(const MigrateArguments& arguments) {
     const GivenSource given =
         QUORATE_TRY(as_input(given_source(arguments.named, layout, secrets.path())));
     auto source = QUORATE_TRY(as_input(open_source(given.source, scratch.path())));
+    QUORATE_TRY(close_new_cluster());
     QUORATE_TRY(source->reopen());
     std::cout << source->name() << " accepts writes as before" << std::endl;
     return {};
@@ -457,8 +553,17 @@ void add_migrate(const Verb& program) {
         return MigrationCommand(*arguments).abort();
     });
 
+    const Verb finished =
+        add("finish", "says that the old store is gone, which is then no longer watched");
+    finished.add_option("--approve", arguments->token, "id of the plan").required();
+    finished.runs([arguments] { return MigrationCommand(*arguments).finish(); });
+
     add("run", "carries out what apply or abort has asked for; used by up and server")
-        .runs([arguments] { return serve_migration_request(home_at(arguments->dir)); });
+        .runs([arguments]() -> Result<void> {
+            const machine::Layout layout = home_at(arguments->dir);
+            QUORATE_TRY(watch_source(layout));
+            return serve_migration_request(layout);
+        });
 
     add_migrate_back(verb);
     add_migrate_values(verb);

@@ -24,6 +24,7 @@
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/agents.hpp"
 #include "tools/quorate/server/migration.hpp"
+#include "tools/quorate/server/source_watch.hpp"
 #include "tools/quorate/systemd/service.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
@@ -357,8 +358,8 @@ Result<void> plan_migration(const PlanArguments& arguments) {
     // An earlier attempt has left the cluster empty.
     if (present(files.claim())) QUORATE_TRY(share_result(layout, state));
     // Only now: a plan that fails must leave those of an earlier one, whose source may be closed.
-    if (given.secrets)
-        QUORATE_TRY(keep_secrets(*given.secrets, files.folder() / "credentials", state.source));
+    if (given.secrets) QUORATE_TRY(keep_secrets(*given.secrets, files.credentials(), state.source));
+    QUORATE_TRY(end_watch(layout, state));
     QUORATE_TRY(files.write_state(state));
     if (arguments.output == "json")
         std::cout << json_lines(plan_as_json(trial, capacity, state.token)) << std::endl;

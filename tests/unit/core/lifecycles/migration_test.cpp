@@ -2,6 +2,8 @@
 
 #include "core/explain.hpp"
 #include "core/lifecycles/migration.hpp"
+#include "core/rules/closed_cluster.hpp"
+#include "core/rules/migrated_source.hpp"
 #include "core/rules/shared_migration.hpp"
 
 namespace quorate {
@@ -11,7 +13,8 @@ struct MigrationRules : testing::Test {
     // The rules that answer when the tasks end like this, one after the other.
     std::string after(const std::vector<TaskEnded>& ends) {
         std::string rules;
-        for (const TaskEnded& ended : ends) {
+        for (TaskEnded ended : ends) {
+            ended.target_runs = target_runs;
             const MigrationStep step = step_migration(now, ended);
             now = step.next;
             for (const RuleId rule : step.rules)
@@ -29,6 +32,7 @@ struct MigrationRules : testing::Test {
     }
 
     Migration now;
+    bool target_runs = false;  // as for a staged snapshot, and in the journals of earlier releases
     const TaskEnded ok{};
     const TaskEnded failed{TaskOutcome::failed};
     const TaskEnded compacted{TaskOutcome::needs_copy};
@@ -103,6 +107,93 @@ TEST_F(MigrationRules, AnAbortBeforeOrAfterTheMigrationLeavesTheTargetAlone) {
     EXPECT_EQ(after({ok, ok}), "G21 G22 G23");
     now = {MigrationPhase::aborted, false};
     EXPECT_EQ(after({ok, failed}), "G24 G03");
+}
+
+struct MigrationIntoARunningCluster : MigrationRules {
+    MigrationIntoARunningCluster() { target_runs = true; }
+    void fail_to_switch() {
+        close();
+        ASSERT_EQ(after({at(7), ok, at(7), failed}), "G18 G19 G20 G34");
+    }
+    const TaskEnded unused{TaskOutcome::needs_copy};
+};
+
+TEST_F(MigrationIntoARunningCluster, AFailedSwitchClosesTheCopyBeforeTheSourceOpens) {
+    fail_to_switch();
+    EXPECT_EQ(after({ok, unused, ok}), "G26 G28 G29");
+    EXPECT_FALSE(now.task);
+}
+
+TEST_F(MigrationIntoARunningCluster, ACopyThatCannotBeClosedAfterTheSwitchKeepsTheSourceClosed) {
+    fail_to_switch();
+    EXPECT_EQ(after({failed}), "");
+    EXPECT_EQ(now.phase, MigrationPhase::switching);
+}
+
+TEST_F(MigrationIntoARunningCluster, AWriteJustBeforeTheCopyClosesCompletesTheSwitch) {
+    fail_to_switch();
+    EXPECT_EQ(after({ok, ok, ok}), "G26 G33 G27");
+}
+
+TEST_F(MigrationIntoARunningCluster, AfterAKillTheCopyIsClosedFirst) {
+    now = {MigrationPhase::switching, false};
+    EXPECT_EQ(after({ok, unused, ok, unused, ok}), "G26 G34 G26 G28 G29 G09 G06");
+    now = {MigrationPhase::closing, false};
+    EXPECT_EQ(after({ok, ok, ok}), "G32 G15 G14 G09 G06");
+}
+
+TEST_F(MigrationIntoARunningCluster, BeforeTheSwitchASilentClusterDoesNotKeepTheSourceClosed) {
+    close();
+    EXPECT_EQ(after({failed, failed, ok}), "G32 G15 G14");
+}
+
+TEST_F(MigrationIntoARunningCluster, AMigrationThatParksClosesItsCopy) {
+    copy();
+    EXPECT_EQ(after({failed, ok}), "G31");
+    now = {MigrationPhase::copying, false};
+    EXPECT_EQ(after({ok, failed, ok}), "G06 G30");
+    EXPECT_FALSE(now.task);
+}
+
+TEST_F(MigrationIntoARunningCluster, TheWayBackOpensTheSourceOnlyAfterTheClusterIsClosed) {
+    now = {MigrationPhase::done, true};
+    EXPECT_EQ(after({ok, failed}), "G21 G35");
+    now = {MigrationPhase::reverting, true};
+    EXPECT_EQ(after({ok, ok, ok}), "G35 G22 G23");
+}
+
+TEST_F(MigrationIntoARunningCluster, ASignalOnTheWayBackDoesNotLeaveBothStoresClosed) {
+    now = {MigrationPhase::reverting, true};
+    EXPECT_EQ(after({ok, {.stop_requested = true}}), "G35 G22");
+}
+
+TEST(MigratedSource, IsClosedAgainOnlyIfItIsExactlyAsTheMigrationLeftIt) {
+    const auto verdict = [](bool is_open, std::int64_t newest, std::int64_t migrated = 7) {
+        return verdict_on_source(
+            {MigrationPhase::done, is_open, true, Revision{migrated}, Revision{newest}});
+    };
+    EXPECT_EQ(verdict(false, 7), SourceVerdict::leave);
+    EXPECT_EQ(verdict(true, 7), SourceVerdict::close_again);
+    EXPECT_EQ(verdict(true, 8), SourceVerdict::report_split);
+    EXPECT_EQ(verdict(false, 8), SourceVerdict::report_split);
+    EXPECT_EQ(verdict(true, 3), SourceVerdict::report_split);
+    EXPECT_EQ(verdict(true, 1, 1), SourceVerdict::report_split);
+}
+
+TEST(MigratedSource, IsLeftOpenOnTheWayBack) {
+    EXPECT_EQ(verdict_on_source({MigrationPhase::done, true, false, Revision{7}, Revision{7}}),
+              SourceVerdict::leave);
+    EXPECT_EQ(verdict_on_source({MigrationPhase::reverting, true, true, Revision{7}, Revision{7}}),
+              SourceVerdict::report_split);
+}
+
+TEST(ClosedCluster, IsNotOfferedForUseWhileItHoldsAnOutdatedCopy) {
+    EXPECT_FALSE(closure_named_by({migration_mark}));
+    EXPECT_FALSE(closure_named_by({migration_mark, outdated_mark}).value().next_step.action);
+    for (const MemberId mark : {reverted_mark, exported_mark})
+        EXPECT_TRUE(closure_named_by({migration_mark, mark})
+                        .value()
+                        .next_step.is(ActionKind::disarm_alarm));
 }
 
 TEST(SharedMigration, AMajorityKnowsBeforeTheSourceClosesOrAClientSwitches) {
