@@ -40,6 +40,7 @@ type Write struct {
 // Client may be used by several goroutines.
 type Client struct {
 	site        *Site
+	dir         string     // of its certificate
 	connections sync.Map   // for each address
 	turn        sync.Mutex // held during a write, and to keep the client from writing
 	count, last int        // of keys, and the machine that took the last; guarded by turn
@@ -54,7 +55,7 @@ func (c *Client) of(m *Machine) *etcd.Client {
 	if known, exists := c.connections.Load(m.address()); exists {
 		return known.(*etcd.Client)
 	}
-	dir, roots := c.site.clientDir(), x509.NewCertPool()
+	dir, roots := c.dir, x509.NewCertPool()
 	roots.AppendCertsFromPEM(must(os.ReadFile(dir + "/ca.crt")))
 	secure := &tls.Config{RootCAs: roots, ServerName: "127.0.0.1",
 		Certificates: []tls.Certificate{must(tls.LoadX509KeyPair(dir+"/tls.crt", dir+"/tls.key"))}}

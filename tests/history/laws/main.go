@@ -25,7 +25,7 @@ type Options struct {
 	kubeadm               string // the directory that tests/deploy/kubeadm_nodes.py makes
 	seed                  int64
 	first, rounds, reduce int
-	plans, places         []string
+	plans, places, with   []string
 	known                 string
 	notice, patience      time.Duration
 	isolated, list        bool
@@ -47,6 +47,7 @@ func parseOptions() Options {
 	flag.IntVar(&o.rounds, "rounds", 1, "random rounds, each on a new cluster")
 	plans := flag.String("plan", "", "plans, with commas, instead of random ones")
 	places := flag.String("places", "servers,adopted", "where random rounds run")
+	with := flag.String("with", "", "things, with commas, that each random plan has; it gets at most one more")
 	flag.IntVar(&o.reduce, "reduce", 8, "rounds that may be spent to reduce a new failure")
 	flag.StringVar(&o.known, "known", "", "a file of signatures that runs share; new ones are appended")
 	flag.DurationVar(&o.notice, "notice", 30*time.Second, "time after a change before the status is believed")
@@ -56,6 +57,13 @@ func parseOptions() Options {
 	flag.Parse()
 	o.releases, o.places = strings.Split(*releases, ","), strings.Split(*places, ",")
 	o.plans = strings.Fields(strings.ReplaceAll(*plans, ",", " "))
+	o.with = strings.Fields(strings.ReplaceAll(*with, ",", " "))
+	for _, name := range o.with {
+		if thingNamed(name) == nil {
+			fmt.Printf("%s is no thing; -list names the things\n", name)
+			os.Exit(2)
+		}
+	}
 	if o.seed == 0 {
 		o.seed = 1 + rand.Int63n(1_000_000_000)
 	}

@@ -85,6 +85,11 @@ func (p Plan) isFair() bool {
 	harmsBackup := p.machinesThat(func(t *Thing) bool { return t.harmsBackup }) != ""
 	// A salvage issues certificates by the shifted clock for an etcd whose clock cannot be shifted.
 	blocksSalvage := p.machinesThat(func(t *Thing) bool { return t.name == "clock-ahead" }) != ""
+	// To undo enable-auth is to give every certificate all rights.
+	if p.machinesThat(func(t *Thing) bool { return t.name == "enable-auth" }) != "" &&
+		p.machinesThat(func(t *Thing) bool { return t.name == removeClientName }) != "" {
+		return false
+	}
 	return !((harmsBackup || blocksSalvage) && len(p.machinesThat(destroysData)) > 1) &&
 		len(p.machinesThat(func(t *Thing) bool { return t.destroysFiles })) < 3
 }
@@ -93,6 +98,7 @@ func (p Plan) isFair() bool {
 type Generator struct {
 	random *rand.Rand
 	places []string
+	always []string // things of each plan that they fit
 	things []*Thing // those of its places
 	left   []*Thing
 }
@@ -132,7 +138,16 @@ func (g *Generator) plan() Plan {
 	if p.place == kubeadm && p.data == "unusual" {
 		p.data = "idle"
 	}
-	for range 1 + g.random.Intn(3) {
+	for _, name := range g.always {
+		if thingNamed(name).fits(p.place) {
+			p.things = append(p.things, Item{name, g.oneOf("a", "b", "c")})
+		}
+	}
+	count := 1 + g.random.Intn(3)
+	if len(p.things) > 0 {
+		count = g.random.Intn(2)
+	}
+	for range count {
 		g.addThing(&p)
 	}
 	// Any thing may end the quorum, and nothing can be done to a machine that does not run.
@@ -146,7 +161,7 @@ func (g *Generator) plan() Plan {
 }
 
 func randomPlans(o Options) (plans []Plan) {
-	g := Generator{random: rand.New(rand.NewSource(o.seed)), places: o.places}
+	g := Generator{random: rand.New(rand.NewSource(o.seed)), places: o.places, always: o.with}
 	g.things = slices.DeleteFunc(slices.Clone(things), func(t *Thing) bool { return !slices.ContainsFunc(o.places, t.fits) })
 	for range o.first + o.rounds {
 		plans = append(plans, g.plan())

@@ -59,6 +59,7 @@ func (r *Round) checkHealthy(s *Status) {
 			r.fail(writesStay, "on %s, %s", m.name, missing)
 		}
 	}
+	r.checkRemovedClient(s.members())
 	var err error
 	if !eventually(r.options.notice, time.Second, func() bool { err = r.site.platform.dialService(); return err == nil }) {
 		r.fail(serviceAnswers, "%v", err)
@@ -165,7 +166,13 @@ func (r *Round) restore(m *Machine, s *Status) {
 	}
 	r.client.turn.Lock()
 	defer r.client.turn.Unlock()
-	output, err := m.run(commandTime, r.site.platform.quorate("restore plan"))
+	plan := "restore plan"
+	// Back to when the removed client had its rights. Another thing may have cost that history.
+	if r.removed != nil && len(r.plan.things) == 1 {
+		plan += fmt.Sprint(" --revision ", r.removed.revision)
+		defer r.client.giveUp(func(w Write) bool { return w.revision > r.removed.revision })
+	}
+	output, err := m.run(commandTime, r.site.platform.quorate(plan))
 	if err == nil {
 		output, err = m.run(2*r.options.patience, approval.FindString(output))
 	}

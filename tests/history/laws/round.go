@@ -30,6 +30,8 @@ const (
 	statusEnds       = "law 2: the status ends"
 	writesStay       = "both laws: no write is lost that no plan named"
 	revisionsAdvance = "both laws: no revision is given out twice"
+	removalHolds     = "both laws: a removed client neither reads nor writes"
+	oneStoreIsOpen   = "both laws: at most one store of a migration takes writes"
 )
 
 // Outcome is empty for a round that passed.
@@ -46,6 +48,7 @@ type Round struct {
 	plan        Plan
 	site        *Site
 	client      *Client
+	removed     *RemovedClient // nil: none was
 	began       time.Time
 	thingsBegan time.Time
 	lastStored  time.Time // of the last write that the backup was seen to have
@@ -96,7 +99,7 @@ func original(options Options, place string) string {
 
 func playRound(options Options, plan Plan) (outcome Outcome) {
 	site := siteFor(options, plan.place)
-	r := &Round{options: options, plan: plan, site: site, client: &Client{site: site}, began: time.Now(),
+	r := &Round{options: options, plan: plan, site: site, client: &Client{site: site, dir: site.clientDir()}, began: time.Now(),
 		ran: map[string]int{}, seen: map[string]string{}}
 	busy, stopWrites := context.WithCancel(context.Background())
 	var writing sync.WaitGroup
@@ -113,6 +116,9 @@ func playRound(options Options, plan Plan) (outcome Outcome) {
 		}
 		writing.Wait()
 		r.client.close()
+		if r.removed != nil {
+			r.removed.close()
+		}
 		check(os.RemoveAll(site.dir))
 	}()
 	r.start()

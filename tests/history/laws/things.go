@@ -16,6 +16,7 @@ type Thing struct {
 	only          string // a place; without it, both places on machines
 	alsoInPods    bool
 	needsOwnChart bool // it does not fit the place vcluster
+	needsOwnUsers bool // it does not fit adopted members, whose clients stay their owner's
 	machinesMax   int  // 0: all
 	hitsAll       bool // it is done to a, b and c
 	takesPower    bool // the machine does not run afterwards
@@ -30,6 +31,9 @@ type Thing struct {
 func (t *Thing) fits(place string) bool {
 	if place == vcluster {
 		return t.fits(pods) && !t.needsOwnChart
+	}
+	if place == "adopted" && t.needsOwnUsers {
+		return false
 	}
 	if place == kubeadm && t.only != kubeadm {
 		return t.fits("adopted") && !slices.Contains(thingsUnfitForKubeadm, t.name)
@@ -108,7 +112,8 @@ var things []*Thing
 // Not an initializer, because some things use the round, which looks things up.
 func init() {
 	things = slices.Concat(ofDisks(), ofClocks(), ofNames(), ofFirewalls(), ofCertificates(), ofEtcdctl(),
-		ofPackages(), ofCopies(), ofDrains(), ofAutoscalers(), ofSidecars(), ofLatentFaults(), ofPods(), ofKubeadm())
+		ofPackages(), ofCopies(), ofDrains(), ofAutoscalers(), ofSidecars(), ofLatentFaults(), ofPods(), ofKubeadm(),
+		ofPromises())
 }
 
 func ofDisks() []*Thing {
