@@ -6,6 +6,7 @@
 
 #include "core/rules/migration_mark.hpp"
 #include "tests/e2e/support/cluster.hpp"
+#include "tests/support/free_port.hpp"
 
 namespace quorate::e2e {
 namespace {
