@@ -202,8 +202,9 @@ struct Replay {
 };
 
 using VolumeQuestion =
-    std::variant<EtcdLog, FindProbe, Decisions, Journal, JournalRecords, SetAside, PurgeSetAside, AcceptLoss,
-                 Survey, Salvaged, SalvagedBytes, Certificates, RenewCertificates, Replay, UsersVersion>;
+    std::variant<EtcdLog, FindProbe, Decisions, Journal, JournalRecords, SetAside, PurgeSetAside,
+                 AcceptLoss, Survey, Salvaged, SalvagedBytes, Certificates, RenewCertificates,
+                 Replay, UsersVersion>;
 
 // For the questions below, `work` is all the time that the agent gets. A failure is `unavailable`
 // if the agent has not got the question, and `unknown` if it may have: then it may take effect.

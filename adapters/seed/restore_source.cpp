@@ -5,6 +5,7 @@
 #include <system_error>
 
 #include "adapters/backup/candidates.hpp"
+#include "adapters/backup/local_store.hpp"
 #include "adapters/backup/manifest.hpp"
 #include "adapters/backup/snapshot.hpp"
 #include "adapters/backup/spool.hpp"
@@ -140,7 +141,9 @@ std::vector<Loss> losses_in_store(const FetchedPoint& fetched, const backup::Lis
     Revision wanted = fetched.wanted;
     if (source.name.empty() && source.moment == backup::Moment{})
         wanted = std::max(wanted, newest_written(listed, point.snapshot));
-    std::vector<Loss> losses = loss_of_signature(point.snapshot.name, point.snapshot.signer);
+    std::vector<Loss> losses;
+    if (!backup::is_local_backup(source.place))
+        losses = loss_of_signature(point.snapshot.name, point.snapshot.signer);
     if (wanted > point.revision)
         losses.push_back({LossKind::later_changes,
                           "the backup went on to revision " + std::to_string(wanted.value) +
