@@ -267,6 +267,7 @@ void add_local_backup(const Verb& backup) {
             std::make_shared<backup::LocalStore>(arguments->volume, Bytes{arguments->quota});
         arguments->store = arguments->local->directory();
         arguments->workplace = arguments->local->workplace();
+        arguments->public_keys = {"none"};  // or it would take the keys of the remote backup
         // No person has asked for this backup, so it costs etcd as little as it can.
         arguments->prove_every = "1h";
         std::ignore = ::nice(10);
