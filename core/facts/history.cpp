@@ -104,7 +104,11 @@ bool has_lost_writes(const Facts& facts) {
 bool report_on_history_is_awaited(const Facts& facts, const Now& now) {
     const auto is_silent = [&](const auto& probe) {
         const PeerFact* peer = facts.peers.find(probe.first);
-        return serves_in_later_term(facts.history, probe.second.status) &&
+        // A member that is not adopted yet has no agent that could report.
+        const ReplicaEntry* entry =
+            facts.record ? facts.record->replicas.find(probe.first) : nullptr;
+        const bool has_agent = entry == nullptr || !is_unadopted(entry->claim);
+        return has_agent && serves_in_later_term(facts.history, probe.second.status) &&
                (peer == nullptr || peer->at < facts.started_at);
     };
     return std::ranges::any_of(facts.probes, is_silent) && !has_lost_writes(facts) &&

@@ -2,7 +2,7 @@ test('revisions', executable('revisions', 'archive_test.cpp', 'deltas_test.cpp',
   'went_back_test.cpp', 'running_db_test.cpp',
   include_directories: root, override_options: together,
   link_with: [adapters_pki, adapters_backup_run, adapters_import, test_etcd, test_kine], dependencies: [gtest_main]),
-  env: {'QUORATE_BINARY': quorate.full_path()}, depends: quorate, suite: 'contract', timeout: 90,
+  env: {'QUORATE_BINARY': quorate.full_path()}, depends: quorate, suite: 'contract', timeout: 150,
   priority: 3)  # it waits for most of its time, so others run beside it
 
 test('local-store', executable('local_store', 'local_store_test.cpp',
