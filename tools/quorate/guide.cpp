@@ -31,7 +31,7 @@ Guide guide_to_quorate() {
             {"Back up and get back",     {"backup", "restore", "recover", "set-aside"}},
             {"Study an incident",        {"journal", "replay"}},
             {"This program",             {"help", "completion", "version"}}},
-        .internal_paths = {"adopt run", "backup accept-loss", "backup reach", "backup read", "backup run",
+        .internal_paths = {"adopt run", "backup accept-loss", "backup local", "backup reach", "backup read", "backup run",
                            "backup serve", "migrate run", "restore prepare", "restore receive"},
         .examples = {
             {"", "up --detach"},

@@ -81,6 +81,7 @@ TEST(Keys, EachSetsOneFieldAndReadsBack) {
                                   : key.key == "quota"             ? "4GiB"
                                   : key.key == "slowest_rate"      ? "3MiB"
                                   : key.key == "compaction"        ? "off"
+                                  : key.key == "local_backup"      ? "off"
                                   : key.key == "backup_store"      ? "file:///backup"
                                                                    : "777ms";
         EXPECT_EQ(why(set(choices, key.key, other)), "") << key.key;
