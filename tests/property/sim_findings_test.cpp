@@ -161,6 +161,7 @@ TEST(Lives, HaveAStatusThatNamesReplicaCauseAndAStepThatHelps) {
     EXPECT_GT(recovered, reader.kinds.size());
     reader.topics.insert(Topic::backup);  // reported by the backup program, which no life runs
     reader.topics.insert(Topic::risk);  // from the checks of the claims, which no life runs either
+    reader.topics.insert(Topic::loss);  // made from the names of folders, outside of the core
     EXPECT_EQ(reader.topics.size(), static_cast<std::size_t>(Topic::parked) + 1);
     EXPECT_GT(healed, seeds / 50);
 }
