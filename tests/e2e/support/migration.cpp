@@ -11,6 +11,7 @@
 
 #include "adapters/machine/file_lock.hpp"
 #include "adapters/migration/source.hpp"
+#include "adapters/migration/state.hpp"
 
 namespace quorate::e2e {
 namespace {
@@ -101,7 +102,11 @@ pid_t migration_pid(const Cluster& cluster) {
 
 std::string await_migration(Cluster& cluster) {
     cluster.await("the end of the migration", [&] {
-        return migration_status(cluster)["runs"] == false && migration_pid(cluster) == 0;
+        // After the switch, the process stays to watch the source.
+        const migration::MigrationFiles files(cluster.layout().cluster());
+        return migration_status(cluster)["runs"] == false &&
+               !std::filesystem::exists(files.request()) &&
+               (!std::filesystem::exists(files.unwatched()) || migration_pid(cluster) == 0);
     });
     return migration_status(cluster)["phase"];
 }
