@@ -141,6 +141,7 @@ TEST_F(InVCluster, TheNextOfThatNameBeginsEmptyWithAnotherCaIfAPersonSaysSo) {
     install_again_and_choose("set-aside");
     EXPECT_EQ(cluster().etcdctl(1, {"get", "/shop/a"}), "");
     EXPECT_NE(ca(), former_ca);
+    await_in_status("local backup: back to");
     EXPECT_FALSE(std::filesystem::exists(vclusters_pki));
     EXPECT_THAT(cluster().set_aside(1),
                 testing::Contains(testing::HasSubstr("former-installation")));

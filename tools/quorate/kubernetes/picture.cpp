@@ -9,6 +9,7 @@
 #include "adapters/kube/vcluster.hpp"
 #include "adapters/status/claims.hpp"
 #include "adapters/status/status_json.hpp"
+#include "tools/quorate/print/local_backup_text.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/print/status_text.hpp"
 
@@ -155,8 +156,8 @@ std::string render_replicas(const Picture& picture, Width width, std::int64_t no
 
 std::string render_findings(const Picture& picture, const std::string& growth) {
     const agent::ClusterStatus& status = picture.status;
-    return render_operation(status) + render_space(status) + growth + render_backup(status) +
-           render_problems(picture);
+    return render_operation(status) + render_space(status) + growth + render_local_backup(status) +
+           render_backup(status) + render_problems(picture);
 }
 
 std::string render_problems(const Picture& picture) {
