@@ -273,24 +273,6 @@ TEST_F(NamedClients, KeepTheirRightsOfTodayInARestore) {
     EXPECT_TRUE(is_denied(former, "/shop/a"));
 }
 
-TEST_F(NamedClients, StayRemovedInARestoreWhenOnlyAnotherVolumeHasTheUsers) {
-    cluster.scale(2);
-    cluster.await_steady(2);
-    const std::string former = with_copy(must({"client", "add", "shop"}), "shop");
-    const std::string store = back_up();
-    must({"client", "remove", "shop"});
-    cluster.put("after", "the removal");
-    cluster.await_committed(1, "after");
-    cluster.while_dead({0, 1}, [&] {
-        fs::remove_all(cluster.volume(0));
-        fs::remove_all(cluster.volume(1) / "etcd/member/wal");
-    });
-    cluster.await("both agents",
-                  [&] { return cluster.agent_pid(0) != 0 && cluster.agent_pid(1) != 0; });
-    restore(store);
-    EXPECT_TRUE(is_denied(former, "a"));
-}
-
 // Both restores are of one snapshot, which is older than both logins.
 TEST_F(NamedClients, AreToldToLogInAgainAfterEachRestore) {
     const std::string log_in =
@@ -314,7 +296,7 @@ TEST_F(NamedClients, BadInputChangesNothing) {
     expect_refusal({"client", "add", "My App"}, 2, "lowercase");
     expect_refusal({"client", "add", "root"}, 2, "administrator");
     expect_refusal({"client", "add", "k3s", "--prefix", "/a"}, 2, "needs all keys");
-    expect_refusal({"client", "add", "patroni", "--prefix", "/a"}, 2, "needs --password-file");
+    expect_refusal({"client", "add", "patroni", "--prefix", "/a"}, 5, "needs --password-file");
     expect_refusal({"client", "add", "a", "--password-file", password_file}, 2, "--for gateway");
     expect_refusal({"client", "add", "patroni", "--password-file", free}, 2, "no such file");
     expect_refusal({"client", "add", "shop", "--for", "gateway"}, 5, "remove it first");
@@ -352,6 +334,24 @@ TEST_F(NamedClients, PatroniKeepsItsPrimaryWhenAuthenticationIsTurnedOn) {
 }
 
 using LongNamedClients = NamedClients;
+
+TEST_F(LongNamedClients, StayRemovedInARestoreWhenOnlyAnotherVolumeHasTheUsers) {
+    cluster.scale(2);
+    cluster.await_steady(2);
+    const std::string former = with_copy(must({"client", "add", "shop"}), "shop");
+    const std::string store = back_up();
+    must({"client", "remove", "shop"});
+    cluster.put("after", "the removal");
+    cluster.await_committed(1, "after");
+    cluster.while_dead({0, 1}, [&] {
+        fs::remove_all(cluster.volume(0));
+        fs::remove_all(cluster.volume(1) / "etcd/member/wal");
+    });
+    cluster.await("both agents",
+                  [&] { return cluster.agent_pid(0) != 0 && cluster.agent_pid(1) != 0; });
+    restore(store);
+    EXPECT_TRUE(is_denied(former, "a"));
+}
 
 TEST_F(LongNamedClients, AnApiServerRunsWithThePrintedFlagsAndAuthentication) {
     if (ControlPlane::programs().empty())

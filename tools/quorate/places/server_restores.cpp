@@ -91,13 +91,15 @@ class ServerRestores final : public Restores {
         return PlannedRestore{plan, partial};
     }
 
-    bool can_upload_to(Ordinal replica) const override { return remote_.is_here(replica); }
+    bool can_upload_to(Ordinal replica) const override {
+        return remote_.is_here(replica) || layout_.is_of_up();
+    }
 
     Result<void> upload(const UploadPlace& place, OperationId id,
                         const RestorePlan& plan) const override {
         Source source = QUORATE_TRY(source_for(layout_, setup_, plan.source));
         source.quota = place.quota;
-        const disk::Volume volume{layout_.replica(place.seed)};
+        const disk::Volume volume{layout_.of_replica(place.seed).replica(place.seed)};
         const auto staging = agent::Staging::begin_upload(volume, id);
         const auto staged = staging ? stage_source(*staging, volume, source, plan.served, warn)
                                     : tl::unexpected(staging.error());

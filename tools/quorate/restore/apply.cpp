@@ -173,6 +173,8 @@ Result<void> apply_restore(Remote& target, const Restores& restores, const Resto
         std::cout << "the cluster has gone on to revision " << plan.served.value
                   << " since the plan was made; those writes are set aside as well" << std::endl;
     plan.served = std::max(plan.served, plan.highest_related);
+    std::ranges::stable_partition(
+        candidates, [&](const SeedCandidate& one) { return target.is_here(one.place.seed); });
     if (from == RestoredFrom::backup)
         candidates = QUORATE_TRY(
             with_newest_users(target, restores, candidates, plan.source.accepted_losses));

@@ -157,9 +157,8 @@ Result<Grant> plan_grant(const ClientSession& session, const std::vector<ClientR
     QUORATE_TRY(check_rights(before, row.has_value(), arguments));
     if (program_of(arguments).uses_gateway && arguments.password_file.empty() && !exists) {
         if (!arguments.prefix) return grant;
-        return bad_input(
-            "needs --password-file: a program that speaks JSON logs in with a password",
-            "--prefix " + *arguments.prefix);
+        return refused("needs --password-file: a program that speaks JSON logs in with a password",
+                       "--prefix " + *arguments.prefix);
     }
     grant.rights = rights_after(before, arguments);
     grant.sets_limit = grant.rights->is_limited() && (arguments.prefix || before.prefixes.empty());
