@@ -6,7 +6,7 @@
 
 #include "adapters/base/cause_names.hpp"
 #include "adapters/base/warn.hpp"
-#include "adapters/process/recorded_process.hpp"
+#include "adapters/process/pid_file.hpp"
 #include "adapters/servers/local_files.hpp"
 #include "core/wire/consensus.hpp"
 
@@ -100,10 +100,12 @@ std::string advertised_client_url(const machine::Layout& layout, Ordinal self) {
 
 std::string flag_of_running_etcd(const machine::Layout& layout, Ordinal self,
                                  const std::string& name) {
-    const auto etcd = process::running_process(layout.etcd_pid(self));
-    if (!etcd) return "";
+    // The boot id is not compared: in a container, the sandbox of a unit shows another one.
+    const auto etcd = process::read_pid_file(layout.etcd_pid(self));
+    const auto running = etcd ? process::identify(etcd->pid) : std::nullopt;
+    if (!running || running->start_ticks != etcd->start_ticks) return "";
     const std::string flag = "--" + name + "=";
-    std::ifstream arguments("/proc/" + std::to_string(etcd->pid()) + "/cmdline");
+    std::ifstream arguments("/proc/" + std::to_string(etcd->pid) + "/cmdline");
     for (std::string argument; std::getline(arguments, argument, '\0');)
         if (argument.starts_with(flag)) return argument.substr(flag.size());
     return "";

@@ -27,6 +27,7 @@
 #include "adapters/process/etcd_binary.hpp"
 #include "adapters/seed/former_identity.hpp"
 #include "adapters/servers/calls.hpp"
+#include "adapters/servers/other_servers.hpp"
 #include "core/wire/consensus.hpp"
 
 namespace quorate::servers {
@@ -624,6 +625,8 @@ Result<StartOutcome> become_server(const machine::Layout& layout, const ServerSt
                      former.value_or(Membership()).clients);
     const StartOutcome outcome = QUORATE_TRY(first.run(print_line));
     const LocalServer server = QUORATE_TRY(read_local_server(layout));
+    // The machine may have been on the other side of a split, with higher counts.
+    QUORATE_TRY(write_others(server.options.config_dir, std::nullopt));
     QUORATE_TRY(remember_membership(layout, server));
     return outcome;
 }

@@ -11,7 +11,7 @@
 #include "adapters/places/server/directory.hpp"
 #include "adapters/places/server/server.hpp"
 #include "adapters/process/etcd_binary.hpp"
-#include "adapters/process/recorded_process.hpp"
+#include "adapters/process/pid_file.hpp"
 #include "adapters/questions/ask_status.hpp"
 #include "tools/quorate/places/server.hpp"
 #include "tools/quorate/remote/await.hpp"
@@ -169,9 +169,9 @@ Result<void> start_service(const machine::Layout& layout, bool has_new_options) 
 // 0: none runs.
 pid_t running_agent(const machine::Layout& layout) {
     const auto server = servers::read_local_server(layout);
-    if (!server) return 0;
-    const auto agent = process::running_process(layout.agent_pid(server->self.replica));
-    return agent ? agent->pid() : 0;
+    if (!server || !is_held(layout.agent_lock(server->self.replica))) return 0;
+    const auto agent = process::read_pid_file(layout.agent_pid(server->self.replica));
+    return agent ? agent->pid : 0;
 }
 
 // A server starts its agent only after it has opened its port and issued its certificates.
