@@ -23,6 +23,7 @@
 #include "adapters/revisions/trailer.hpp"
 #include "adapters/seed/backup_file.hpp"
 #include "adapters/seed/consent.hpp"
+#include "adapters/seed/former_identity.hpp"
 #include "core/rules/backup/signers.hpp"
 
 namespace quorate::agent {
@@ -443,6 +444,11 @@ Result<std::string> stage_source(const Staging& staging, const disk::Volume& vol
                                  const RestoreSource& source, Revision served, const Warn& warn) {
     const auto fetched = fetch_source(source, staging.snapshot(), warn, staging.changes());
     if (!fetched) return tl::unexpected(fetched.error());
+    if (const auto today = users_on(volume); !today || today->version() == 0) {
+        const auto newest =
+            QUORATE_TRY(fetch_users_of_identity(source, staging.snapshot().parent_path()));
+        QUORATE_TRY(revisions::take_auth_step(staging.snapshot(), AuthStep::keep, newest));
+    }
     const AuthStep step =
         QUORATE_TRY(staging.commit({volume, source.quota, source.tls, source.is_adopted},
                                    {.title = without_secrets(source.place),

@@ -182,6 +182,38 @@ TEST_F(BackupDefaults, TheDefaultRetentionOfAChartAppliesToANewBackup) {
     });
 }
 
+TEST_F(BackupDefaults, ADeletedKeyReturnsWithoutThePrivateKeyOfTheRemoteBackup) {
+    must({"backup", "enable", folder, "--encrypt-to", public_key()});
+    cluster.await("the local backup", [&] {
+        return must({"status"}).find("local backup: back to") != std::string::npos;
+    });
+    cluster.put("key", "value");
+    cluster.erase("key");
+    EXPECT_THAT(must({"restore", "plan", "--key", "key"}), HasSubstr("will restore 1 key"));
+}
+
+TEST_F(BackupDefaults, ARemovedClientStaysRemovedWhenTheCaReturnsWithEarlierData) {
+    fs::create_directory(dir / "other");
+    must({"backup", "enable", dir / "other", "--encrypt-to", public_key()});
+    const fs::path files = dir / "gone";
+    must({"client", "add", "gone", "--prefix", "/gone/", "--to", files});
+    cluster.put("key", "earlier");
+    must({"backup", "create", folder});
+    const std::string earlier = snapshots().back().name;
+    const auto put = [&] {
+        return run({"etcdctl", "--endpoints", cluster.client_url(0), "--cacert", files / "ca.crt",
+                    "--cert", files / "tls.crt", "--key", files / "tls.key", "put", "/gone/a",
+                    "1"});
+    };
+    ASSERT_EQ(put().status, 0);
+    must({"client", "remove", "gone"});
+    must({"backup", "create", folder});
+    lose_machine();
+    cluster.start({"--from", folder, "--identity", key, "--snapshot", earlier});
+    cluster.await_steady(1);
+    EXPECT_THAT(put().err, HasSubstr("permission denied"));
+}
+
 TEST_F(BackupDefaults, AClusterFromAStoreWritesThereOnlyByTheCommandOfStatus) {
     cluster.put("key", "value");
     must({"backup", "create", folder, "--encrypt-to", public_key()});

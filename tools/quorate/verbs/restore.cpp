@@ -83,7 +83,7 @@ class RestoreCommand {
 
     Result<void> plan() {
         Source named = arguments_.source;
-        if (named.place.empty()) named.place = QUORATE_TRY(default_store(*arguments_.locator));
+        if (named.place.empty()) named.place = QUORATE_TRY(store_for_plan());
         const auto source = QUORATE_TRY(from_cluster(restores_.reach(named)));
         const auto member = target_.member(MemberChoice::any);
         if (!arguments_.partial.selection) return plan_whole(source, member);
@@ -139,6 +139,16 @@ class RestoreCommand {
     RestoreCommand(const RestoreArguments& arguments, Remote& target, const Restores& restores,
                    Span timeout)
         : arguments_(arguments), target_(target), restores_(restores), timeout_(timeout) {}
+
+    // The private key of a remote backup is kept elsewhere, and a few keys can return without it.
+    Result<std::string> store_for_plan() {
+        if (arguments_.partial.selection && arguments_.source.private_key.empty())
+            if (auto status = target_.status(); status && status->backup.encrypted) {
+                status->backup.store.clear();
+                if (auto local = store_in(target_, *status); !local.empty()) return local;
+            }
+        return default_store(*arguments_.locator);
+    }
 
     // Only where it is needed: a restore can be watched although the disk is full.
     Result<void> make_scratch() {
