@@ -138,7 +138,7 @@ std::string note_on_deletion(const std::string& key, const std::vector<DeletionR
     const auto add = [&](const std::string& text) { note += (note.empty() ? "" : "; ") + text; };
     if (run.is_in_gap)
         add(key +
-            " was deleted while no backup ran, or by a restore, so this is the last state saved "
+            " was deleted in a gap of the backup, or by a restore, so this is the last state saved "
             "before");
     if (run.opaque_keys > 0)
         add("values that are encrypted at rest return as they were last written, with their "

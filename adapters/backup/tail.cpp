@@ -132,8 +132,9 @@ std::optional<Piece> parse_piece(std::string_view name) {
     return piece;
 }
 
-// Between a write and the time that its piece has, unless the store was away.
-constexpr Span usual_delay = seconds(70);
+// Between two pieces of a backup that runs while clients write. After a longer time, the next piece
+// may have changes that were made while no backup ran.
+constexpr Span usual_delay = seconds(5);
 
 Point point_of(const Listed& listed, const Stretch& stretch) {
     const Manifest& snapshot = listed.snapshots[stretch.backup];
@@ -187,7 +188,8 @@ Result<FoundState> find_time(const Listed& listed, std::span<const StoredBackup>
                                       std::to_string(later->until.value)};
     if (time < complete_at + usual_delay) return FoundState{*state};
     return FoundState{*state, "this is the state as of " + utc_text(complete_at) +
-                                  "; the next restore point is " + utc_text(later->at)};
+                                  "; the next restore point is " + utc_text(later->at) +
+                                  ", and may have changes from before --at"};
 }
 
 Result<FoundState> find_revision(std::span<const StoredBackup> backups, const Past& past,

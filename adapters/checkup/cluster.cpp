@@ -117,7 +117,11 @@ Checkup judge(const ClusterStatus& status) {
     judge_claims_of(status, result);
     judge_voters(agent::desired_of(status).size(), result);
     if (is_off(status.backup))
-        result.findings.push_back({"backup", "there is no backup", status.backup_step});
+        result.findings.push_back({"backup",
+                                   best_of(status.backup.local)
+                                       ? "there is no backup that survives the loss of all replicas"
+                                       : "there is no backup",
+                                   status.backup_step});
     return result;
 }
 
