@@ -280,8 +280,9 @@ std::optional<std::vector<store::Object>> LocalStore::objects_of(const std::stri
         all.push_back({name, size});
     for (; piece != chain.pieces.end(); ++piece)
         all.push_back({piece->first.second, piece->second});
-    std::ranges::stable_partition(
-        all, [&](const store::Object& one) { return one.name != manifest_object(snapshot); });
+    std::stable_partition(all.begin(), all.end(), [&](const store::Object& one) {
+        return one.name != manifest_object(snapshot);
+    });
     return all;
 }
 

@@ -37,7 +37,7 @@ class BackupDefaults(unittest.TestCase):
         return Path(self.enterContext(tempfile.TemporaryDirectory()))
 
     def upgrade(self, running, *values):
-        """As with --reuse-values: the defaults are those of an earlier chart, and Helm finds the release's ConfigMap."""
+        """As with --reuse-values: an earlier chart gives the defaults, and Helm finds the release's ConfigMap."""
         chart = shutil.copytree(chart_test.CHART, self.folder() / "chart")
         shutil.copy(ROOT / "tests/golden/chart-defaults/1df5d050.yaml", chart / "values.yaml")
         file = chart / "templates/_backup.tpl"
@@ -57,12 +57,14 @@ class BackupDefaults(unittest.TestCase):
 
     def test_a_directory_and_the_word_none_need_no_key(self):
         self.assertTrue(settings_in(render(*ON, "quorate.backup.encryptTo={none}"))["enabled"])
-        self.assertTrue(settings_in(render(ON[0], "quorate.backup.store=file:///backup", "quorate.backup.volumeClaim=c"))["enabled"])
+        made = render(ON[0], "quorate.backup.store=file:///backup", "quorate.backup.volumeClaim=c")
+        self.assertTrue(settings_in(made)["enabled"])
 
     def test_the_commands_of_the_refusal_encrypt(self):
         make_key, option = re.search(r"run: (.*); then repeat this command with (.*)", render(*ON).stderr).groups()
         line = f'{make_key}; "$@" {option}'
-        made = subprocess.run(["sh", "-c", line, "sh", *render(*ON).args], cwd=self.folder(), capture_output=True, text=True, check=False)
+        made = subprocess.run(["sh", "-c", line, "sh", *render(*ON).args], cwd=self.folder(),
+                              capture_output=True, text=True, check=False)
         self.assertRegex(" ".join(settings_in(made)["encrypt_to"]), r"^age1\w+$")
 
     def test_a_plain_backup_that_runs_goes_on(self):
@@ -96,14 +98,16 @@ class BackupDefaults(unittest.TestCase):
     def test_a_directory_that_each_pod_has_by_itself_is_refused(self):
         add = "controlPlane.statefulSet.persistence.add"
         for chart in (chart_test.CHART, ROOT / "deploy/vcluster"):
-            made = render(ON[0], "quorate.backup.store=file:///backup", "controlPlane.statefulSet.highAvailability.replicas=3",
+            made = render(ON[0], "quorate.backup.store=file:///backup",
+                          "controlPlane.statefulSet.highAvailability.replicas=3",
                           f"{add}Volumes[0].name=own", f"{add}Volumes[0].emptyDir.sizeLimit=1Gi",
                           f"{add}VolumeMounts[0].name=own", f"{add}VolumeMounts[0].mountPath=/backup", chart=chart)
             self.assertIn("scattered over the pods", made.stderr)
 
     def test_a_cluster_that_begins_from_a_store_remembers_it_and_does_not_write_there(self):
         settings = settings_in(render("quorate.beginFrom.store=s3://b/p"))
-        self.assertEqual((settings["former_store"], settings["enabled"], settings.get("store")), ("s3://b/p", False, None))
+        self.assertEqual((settings["former_store"], settings["enabled"], settings.get("store")),
+                         ("s3://b/p", False, None))
 
 
 if __name__ == "__main__":
