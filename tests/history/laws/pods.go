@@ -51,7 +51,7 @@ func newNamespace(options Options, inVCluster bool) *Site {
 		s.addresses.Store(string(letter), noAddress)
 	}
 	check(host(`mkdir -p "$1/bin" "$1/client"; ln -s "$2" "$1/bin/kubectl-quorate"; ln -s "$2" "$1/bin/quorate"
-		ln -s "$3/etcdctl" "$3/etcd" "$1/bin"`,
+		ln -s "$3/etcdctl" "$3/etcdutl" "$3/etcd" "$1/bin"`,
 		s.dir, must(filepath.Abs(options.quorate)), filepath.Dir(options.releases[1])))
 	var ctx context.Context
 	ctx, n.stopWatch = context.WithCancel(context.Background())
