@@ -258,7 +258,8 @@ class Opening(WithMachines):
                 journal = machine.must(f"find {UP} -path '*/replica-0/journal'").strip()
                 self.assertIn("etcd", machine.must(f"quorate explain --verbose --journal {journal}"))
                 if machine.must("ls /srv/store"):
-                    machine.must("quorate backup get file:///srv/store --to /run/snapshot.db --accept-loss users,signature")
+                    machine.must("quorate backup get file:///srv/store --to /run/snapshot.db "
+                                 "--accept-loss users,signature")
 
 
 class Crashes(WithMachines):
