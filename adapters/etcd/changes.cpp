@@ -166,7 +166,7 @@ Answer<NextChanges> read_changes_in_batches(Link& link, Revision known, Span dur
         }
         known = all->changes.back().revision;
         if (clock::since_boot() >= end) break;
-        std::this_thread::sleep_for(std::chrono::microseconds(pause.us));
+        std::this_thread::sleep_for(std::chrono::microseconds(pause.us));  // changes gather
     }
     if (all) return std::move(*all);
     return read_changes_after(link, known, std::max(end - clock::since_boot(), pause));
