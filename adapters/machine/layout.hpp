@@ -55,7 +55,7 @@ class Layout {
     // Changes that wait for the store of the backup.
     std::filesystem::path spool() const { return root_ / "spool"; }
 
-    // Copies of what the servers have agreed on (adapters/places/machine/shared_config.hpp).
+    // Copies of what the servers have agreed on (adapters/server/setup/shared_config.hpp).
     std::filesystem::path setup() const { return cluster() / "setup.json"; }
     std::filesystem::path generations() const { return cluster() / "generations"; }
     std::filesystem::path desired() const { return cluster() / "desired.json"; }

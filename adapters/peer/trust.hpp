@@ -1,7 +1,7 @@
 // Checks whether a certificate belongs to this cluster: signed by its CA, made for this end
 // of a connection, and valid now. OpenSSL does the check; this code adds an explanation, which a
 // failed handshake does not have. Also sets up TLS between agents, where each end checks the other
-// like this. Only for adapters/peer and adapters/servers.
+// like this. Only for adapters/peer and adapters/server/peers.
 #pragma once
 
 #include <functional>

@@ -1,5 +1,5 @@
 // Encodes signed reports, reads the files of a certificate, and words the messages that server and
-// client share. Only for adapters/peer and adapters/servers.
+// client share. Only for adapters/peer and adapters/server/peers.
 #pragma once
 
 #include <filesystem>

@@ -1,3 +1,1 @@
-subdir('machine')
 subdir('pod')
-subdir('server')

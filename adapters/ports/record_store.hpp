@@ -1,4 +1,4 @@
-// The state that all agents of a cluster share: files on one machine (adapters/places/machine), or
+// The state that all agents of a cluster share: files on one machine (adapters/server/setup), or
 // objects of the Kubernetes API (adapters/places/pod). Both pass the same tests
 // (tests/contract/store).
 //

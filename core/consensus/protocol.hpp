@@ -31,7 +31,7 @@ struct Receipt {
 
 // ---- from a machine that wants to join
 
-// A Packet with a proof that its sender has the token (adapters/servers/token.hpp).
+// A Packet with a proof that its sender has the token (adapters/server/peers/token.hpp).
 struct Proven {
     Instant token_ends;  // wall time; 0: it is the long-lived token
     std::string packet;

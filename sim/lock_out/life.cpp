@@ -287,7 +287,7 @@ class RobbedCluster {
             outcomes_[ended.id] = ended.outcome;
     }
 
-    // Both ends check the other's key (adapters/places/server/replication.cpp).
+    // Both ends check the other's key (adapters/server/replication.cpp).
     void send(std::size_t from, std::size_t to, const Message& message) {
         const Machine& receiver = machines_[to];
         if (!receiver.running || below(100) < lost_percent_ ||

@@ -22,7 +22,7 @@ struct Pod {
     bool ran = false;       // its container is restarted: this is not a new pod
     bool outdated = false;  // a rollout has yet to replace it
     // The pod was deleted by force and its process still lives. The lock beside the volume
-    // (adapters/places/machine, FileLock) keeps the next pod of that name from doing anything.
+    // (adapters/machine, FileLock) keeps the next pod of that name from doing anything.
     bool shadowed = false;
 };
 

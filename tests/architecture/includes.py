@@ -46,7 +46,7 @@ ARROWS = {
                                   "adapters/revisions", "adapters/revisions/import", "adapters/seed",
                                   "adapters/sql", "adapters/status", "core", "core/rules"],
     "adapters/peer": EDGE + ["adapters/http", "adapters/pki", "core/consensus"],
-    "adapters/servers": EDGE + ["adapters/http", "adapters/machine", "adapters/peer", "adapters/pki",
+    "adapters/server/peers": EDGE + ["adapters/http", "adapters/machine", "adapters/peer", "adapters/pki",
                                 "adapters/process", "core/consensus"],
     "adapters/pki": EDGE + ["adapters/machine", "core/consensus"],
     "adapters/process": EDGE + ["core/rules"],
@@ -74,17 +74,17 @@ ARROWS = {
                                   "adapters/migration", "adapters/pki", "adapters/process", "adapters/seed",
                                   "adapters/status", "core"],
     # A place puts an agent together, so it stands above it. The agent sees only adapters/places.
-    "adapters/places/machine": PLACE + ["adapters/backup", "adapters/etcd", "adapters/object_store",
+    "adapters/server/setup": PLACE + ["adapters/backup", "adapters/etcd", "adapters/object_store",
                                         "adapters/questions", "adapters/revisions", "adapters/revisions/import",
-                                        "adapters/kubeadm", "adapters/servers"],
+                                        "adapters/kubeadm", "adapters/server/peers"],
     "adapters/places/pod": PLACE + ["adapters/config/vcluster", "adapters/etcd", "adapters/kube",
                                     "adapters/log", "adapters/revisions/import"],
-    "adapters/places/server": PLACE + ["adapters/etcd", "adapters/journal", "adapters/kubeadm", "adapters/peer",
-                                       "adapters/places/machine", "adapters/questions", "adapters/servers",
+    "adapters/server": PLACE + ["adapters/etcd", "adapters/journal", "adapters/kubeadm", "adapters/peer",
+                                       "adapters/server/setup", "adapters/questions", "adapters/server/peers",
                                        "core/consensus"],
     # A conversion writes what the places read, so it stands above them.
-    "adapters/formats/conversion": PLACE + ["adapters/peer", "adapters/places/machine", "adapters/places/server",
-                                            "adapters/revisions", "adapters/servers", "core/consensus"],
+    "adapters/formats/conversion": PLACE + ["adapters/peer", "adapters/server/setup", "adapters/server",
+                                            "adapters/revisions", "adapters/server/peers", "core/consensus"],
     "replay": SIM,
     "incident": SIM + ["replay"],
 }
@@ -143,7 +143,7 @@ def is_pure(folder):
 def may_include(folder, target):
     if folder == target:
         return True
-    if folder.startswith("adapters/agent") and target.startswith("adapters/places/"):
+    if folder.startswith("adapters/agent") and target.startswith(("adapters/places/", "adapters/server")):
         return False
     for prefix, seen in WIDE:
         if folder == prefix or folder.startswith(prefix + "/"):

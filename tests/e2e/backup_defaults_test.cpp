@@ -5,7 +5,7 @@
 #include <fstream>
 
 #include "adapters/backup/manifest.hpp"
-#include "adapters/places/server/shared_files.hpp"
+#include "adapters/server/shared_files.hpp"
 #include "tests/e2e/support/cluster.hpp"
 
 namespace quorate::e2e {

@@ -7,8 +7,8 @@
 #include "adapters/formats/journal_state.hpp"
 #include "adapters/json/text.hpp"
 #include "adapters/migration/state.hpp"
-#include "adapters/places/machine/shared_config.hpp"
-#include "adapters/servers/local_files.hpp"
+#include "adapters/server/peers/local_files.hpp"
+#include "adapters/server/setup/shared_config.hpp"
 #include "tests/support/temp_dir.hpp"
 
 namespace quorate::test {

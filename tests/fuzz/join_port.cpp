@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <cstdlib>
 
-#include "adapters/servers/token.hpp"
+#include "adapters/server/peers/token.hpp"
 #include "core/wire/consensus.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {

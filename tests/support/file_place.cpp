@@ -8,8 +8,8 @@
 #include "adapters/machine/file_watch.hpp"
 #include "adapters/machine/record.hpp"
 #include "adapters/machine/seal.hpp"
-#include "adapters/places/machine/starting_config.hpp"
-#include "adapters/servers/network.hpp"
+#include "adapters/server/peers/network.hpp"
+#include "adapters/server/setup/starting_config.hpp"
 #include "core/base/limits.hpp"
 #include "tests/support/text_of.hpp"
 

@@ -5,7 +5,7 @@
 #include "adapters/base/files.hpp"
 #include "adapters/base/wording.hpp"
 #include "adapters/config/plain_backup.hpp"
-#include "adapters/places/machine/backup_setup.hpp"
+#include "adapters/server/setup/backup_setup.hpp"
 #include "tools/cli/failure.hpp"
 #include "tools/quorate/user/path_owners.hpp"
 

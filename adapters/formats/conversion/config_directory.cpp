@@ -9,8 +9,8 @@
 #include <string_view>
 
 #include "adapters/base/files.hpp"
-#include "adapters/places/server/directory.hpp"
-#include "adapters/servers/local_files.hpp"
+#include "adapters/server/directory.hpp"
+#include "adapters/server/peers/local_files.hpp"
 
 namespace quorate::formats {
 namespace {

@@ -10,9 +10,9 @@
 #include "adapters/http/client.hpp"
 #include "adapters/http/server.hpp"
 #include "adapters/peer/signed_report.hpp"
-#include "adapters/places/server/directory.hpp"
-#include "adapters/servers/calls.hpp"
-#include "adapters/servers/network.hpp"
+#include "adapters/server/directory.hpp"
+#include "adapters/server/peers/calls.hpp"
+#include "adapters/server/peers/network.hpp"
 #include "core/base/limits.hpp"
 
 namespace quorate::formats {

@@ -15,7 +15,7 @@
 #include <string>
 
 #include "adapters/formats/conversion/server_directory.hpp"
-#include "adapters/servers/local_files.hpp"
+#include "adapters/server/peers/local_files.hpp"
 #include "core/consensus/acceptor.hpp"
 
 namespace quorate::formats {

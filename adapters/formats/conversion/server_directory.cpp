@@ -5,10 +5,10 @@
 #include "adapters/formats/conversion/key_exchange.hpp"
 #include "adapters/formats/conversion/survey.hpp"
 #include "adapters/formats/numbers.hpp"
-#include "adapters/places/server/directory.hpp"
-#include "adapters/places/server/server_place.hpp"
-#include "adapters/places/server/shared_files.hpp"
-#include "adapters/servers/calls.hpp"
+#include "adapters/server/directory.hpp"
+#include "adapters/server/peers/calls.hpp"
+#include "adapters/server/server_place.hpp"
+#include "adapters/server/shared_files.hpp"
 
 namespace quorate::formats {
 namespace {

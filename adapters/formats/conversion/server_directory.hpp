@@ -12,7 +12,7 @@
 
 #include "adapters/base/result.hpp"
 #include "adapters/machine/layout.hpp"
-#include "adapters/places/server/server.hpp"
+#include "adapters/server/server.hpp"
 #include "core/base/instant.hpp"
 
 namespace quorate::formats {

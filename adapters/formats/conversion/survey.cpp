@@ -9,8 +9,8 @@
 #include "adapters/json/text.hpp"
 #include "adapters/machine/home.hpp"
 #include "adapters/migration/state.hpp"
-#include "adapters/places/server/adopting.hpp"
-#include "adapters/servers/local_files.hpp"
+#include "adapters/server/adopting.hpp"
+#include "adapters/server/peers/local_files.hpp"
 #include "core/base/limits.hpp"
 
 namespace quorate::formats {

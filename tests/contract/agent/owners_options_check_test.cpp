@@ -1,5 +1,5 @@
 // The options of an adopted etcd's next start, tried with the etcd in PATH.
-#include "adapters/places/server/owners_options_check.hpp"
+#include "adapters/server/owners_options_check.hpp"
 
 #include <gmock/gmock.h>
 

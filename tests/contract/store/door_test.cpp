@@ -2,7 +2,7 @@
 // has the CA's key, and changes Quorate as it likes.
 #include <gtest/gtest.h>
 
-#include "adapters/places/server/server_place.hpp"
+#include "adapters/server/server_place.hpp"
 #include "core/wire/consensus.hpp"
 #include "tests/contract/store/two_servers.hpp"
 

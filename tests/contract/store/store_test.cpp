@@ -8,7 +8,7 @@
 
 #include "adapters/kube/store.hpp"
 #include "adapters/machine/desired.hpp"
-#include "adapters/servers/store.hpp"
+#include "adapters/server/peers/store.hpp"
 #include "sim/world/store.hpp"
 #include "tests/contract/kube/api_server.hpp"
 #include "tests/contract/store/two_servers.hpp"

@@ -10,8 +10,8 @@
 #include <thread>
 
 #include "adapters/machine/sockets.hpp"
-#include "adapters/places/server/door.hpp"
-#include "adapters/places/server/joining.hpp"
+#include "adapters/server/door.hpp"
+#include "adapters/server/joining.hpp"
 #include "tests/support/free_port.hpp"
 #include "tests/support/temp_dir.hpp"
 

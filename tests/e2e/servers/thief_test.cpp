@@ -7,11 +7,11 @@
 #include <thread>
 
 #include "adapters/pki/signing_key.hpp"
-#include "adapters/places/machine/client_env.hpp"
-#include "adapters/places/server/shared_files.hpp"
 #include "adapters/process/pid_file.hpp"
-#include "adapters/servers/local_files.hpp"
-#include "adapters/servers/network.hpp"
+#include "adapters/server/peers/local_files.hpp"
+#include "adapters/server/peers/network.hpp"
+#include "adapters/server/setup/client_env.hpp"
+#include "adapters/server/shared_files.hpp"
 #include "tests/e2e/servers/machines.hpp"
 #include "tests/support/environment.hpp"
 #include "tests/support/temp_dir.hpp"

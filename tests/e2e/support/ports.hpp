@@ -6,7 +6,7 @@
 #include <optional>
 
 #include "adapters/machine/file_lock.hpp"
-#include "adapters/servers/network.hpp"
+#include "adapters/server/peers/network.hpp"
 
 namespace quorate::e2e {
 

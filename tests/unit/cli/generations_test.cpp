@@ -1,11 +1,11 @@
 // The generations of a cluster of servers, and the CA step that keeping one takes.
-#include "adapters/places/machine/generations.hpp"
+#include "adapters/server/setup/generations.hpp"
 
 #include <gtest/gtest.h>
 
 #include "adapters/base/files.hpp"
 #include "adapters/pki/ca_rotation.hpp"
-#include "adapters/places/machine/shared_config.hpp"
+#include "adapters/server/setup/shared_config.hpp"
 #include "tests/support/temp_dir.hpp"
 
 namespace quorate::cli {

@@ -7,7 +7,7 @@
 #include <fstream>
 
 #include "adapters/config/etcd_arguments.hpp"
-#include "adapters/places/machine/setup.hpp"
+#include "adapters/server/setup/setup.hpp"
 #include "tests/support/temp_dir.hpp"
 #include "tests/support/text_of.hpp"
 

@@ -1,5 +1,5 @@
 // What servers share, as a value, as texts and as the copies in a directory.
-#include "adapters/places/machine/shared_config.hpp"
+#include "adapters/server/setup/shared_config.hpp"
 
 #include <gtest/gtest.h>
 

@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "adapters/servers/token_uses.hpp"
+#include "adapters/server/peers/token_uses.hpp"
 
 namespace quorate::servers {
 namespace {

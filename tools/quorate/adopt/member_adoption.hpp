@@ -2,7 +2,7 @@
 // and `quorate adopt undo`.
 #pragma once
 
-#include "adapters/places/server/adopting.hpp"
+#include "adapters/server/adopting.hpp"
 #include "tools/cli/failure.hpp"
 #include "tools/quorate/adopt/plan.hpp"
 

@@ -12,8 +12,8 @@
 #include "adapters/config/backup_settings.hpp"
 #include "adapters/json/field.hpp"
 #include "adapters/object_store/remote.hpp"
-#include "adapters/places/machine/backup_setup.hpp"
 #include "adapters/revisions/import/archive.hpp"
+#include "adapters/server/setup/backup_setup.hpp"
 
 namespace quorate::cli::kubectl {
 namespace {

@@ -5,9 +5,9 @@
 #include "adapters/machine/file_lock.hpp"
 #include "adapters/machine/home.hpp"
 #include "adapters/migration/client_switch.hpp"
-#include "adapters/places/server/shared_files.hpp"
-#include "adapters/servers/calls.hpp"
-#include "adapters/servers/local_files.hpp"
+#include "adapters/server/peers/calls.hpp"
+#include "adapters/server/peers/local_files.hpp"
+#include "adapters/server/shared_files.hpp"
 
 namespace quorate::cli {
 namespace {

@@ -11,7 +11,7 @@
 #include "adapters/base/loop.hpp"
 #include "adapters/json/text.hpp"
 #include "adapters/pki/signing_key.hpp"
-#include "adapters/places/machine/backup_setup.hpp"
+#include "adapters/server/setup/backup_setup.hpp"
 #include "adapters/status/status_json.hpp"
 #include "tools/quorate/encryption.hpp"
 #include "tools/quorate/home.hpp"

@@ -4,9 +4,9 @@
 
 #include <map>
 
-#include "adapters/places/machine/shared_config.hpp"
-#include "adapters/servers/calls.hpp"
-#include "adapters/servers/local_files.hpp"
+#include "adapters/server/peers/calls.hpp"
+#include "adapters/server/peers/local_files.hpp"
+#include "adapters/server/setup/shared_config.hpp"
 #include "tools/quorate/places/local.hpp"
 
 namespace quorate::cli {

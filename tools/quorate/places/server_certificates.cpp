@@ -3,9 +3,9 @@
 
 #include "adapters/pki/clients.hpp"
 #include "adapters/pki/pki.hpp"
-#include "adapters/places/machine/backup_setup.hpp"
-#include "adapters/places/machine/starting_config.hpp"
-#include "adapters/places/server/shared_files.hpp"
+#include "adapters/server/setup/backup_setup.hpp"
+#include "adapters/server/setup/starting_config.hpp"
+#include "adapters/server/shared_files.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/places/server.hpp"
 #include "tools/quorate/places/server_rollout.hpp"

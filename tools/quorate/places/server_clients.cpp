@@ -4,9 +4,9 @@
 #include <algorithm>
 
 #include "adapters/base/files.hpp"
-#include "adapters/places/machine/generations.hpp"
-#include "adapters/servers/local_files.hpp"
-#include "adapters/servers/network.hpp"
+#include "adapters/server/peers/local_files.hpp"
+#include "adapters/server/peers/network.hpp"
+#include "adapters/server/setup/generations.hpp"
 #include "adapters/status/merge.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/clients/clients.hpp"

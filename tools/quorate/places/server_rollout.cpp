@@ -5,7 +5,7 @@
 #include "adapters/agent/etcd_start.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/machine/desired.hpp"
-#include "adapters/places/machine/starting_config.hpp"
+#include "adapters/server/setup/starting_config.hpp"
 #include "core/base/limits.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/remote/operation.hpp"

@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "adapters/places/machine/generations.hpp"
+#include "adapters/server/setup/generations.hpp"
 #include "tools/quorate/places/server.hpp"
 
 namespace quorate::cli {

@@ -7,7 +7,7 @@
 #include <system_error>
 
 #include "adapters/base/files.hpp"
-#include "adapters/places/machine/backup_setup.hpp"
+#include "adapters/server/setup/backup_setup.hpp"
 #include "adapters/status/status_json.hpp"
 #include "tools/quorate/home.hpp"
 

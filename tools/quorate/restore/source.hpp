@@ -3,8 +3,8 @@
 
 #include <string>
 #include <vector>
-#include "adapters/places/machine/beginning.hpp"
 #include "adapters/seed/restore_source.hpp"
+#include "adapters/server/setup/beginning.hpp"
 #include "tools/cli/command_line.hpp"
 #include "tools/cli/failure.hpp"
 

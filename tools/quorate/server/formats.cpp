@@ -10,7 +10,7 @@
 #include "adapters/formats/conversion/server_directory.hpp"
 #include "adapters/formats/conversion/survey.hpp"
 #include "adapters/kube/pod_paths.hpp"
-#include "adapters/servers/local_files.hpp"
+#include "adapters/server/peers/local_files.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/server/install.hpp"
 #include "tools/quorate/systemd/service.hpp"

@@ -8,11 +8,11 @@
 #include <iostream>
 
 #include "adapters/base/wording.hpp"
-#include "adapters/places/server/directory.hpp"
-#include "adapters/places/server/server.hpp"
 #include "adapters/process/etcd_binary.hpp"
 #include "adapters/process/pid_file.hpp"
 #include "adapters/questions/ask_status.hpp"
+#include "adapters/server/directory.hpp"
+#include "adapters/server/server.hpp"
 #include "tools/quorate/places/server.hpp"
 #include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/server/new_addresses.hpp"

@@ -1,7 +1,7 @@
 #include "tools/quorate/server/new_addresses.hpp"
 
-#include "adapters/places/server/server.hpp"
-#include "adapters/servers/calls.hpp"
+#include "adapters/server/peers/calls.hpp"
+#include "adapters/server/server.hpp"
 #include "tools/quorate/places/server_rollout.hpp"
 #include "tools/quorate/remote/operation.hpp"
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "adapters/machine/layout.hpp"
-#include "adapters/servers/local_files.hpp"
+#include "adapters/server/peers/local_files.hpp"
 
 namespace quorate::cli {
 

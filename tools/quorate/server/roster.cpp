@@ -5,10 +5,10 @@
 #include <nlohmann/json.hpp>
 
 #include "adapters/base/files.hpp"
-#include "adapters/places/server/directory.hpp"
-#include "adapters/places/server/server.hpp"
-#include "adapters/servers/network.hpp"
-#include "adapters/servers/other_servers.hpp"
+#include "adapters/server/directory.hpp"
+#include "adapters/server/peers/network.hpp"
+#include "adapters/server/peers/other_servers.hpp"
+#include "adapters/server/server.hpp"
 #include "core/consensus/give_up.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/places/server.hpp"

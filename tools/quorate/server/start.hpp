@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "adapters/config/owners_etcd.hpp"
-#include "adapters/places/server/joining.hpp"
+#include "adapters/server/joining.hpp"
 #include "tools/cli/command_line.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/restore/source.hpp"

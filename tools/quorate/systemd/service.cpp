@@ -9,7 +9,7 @@
 #include "adapters/base/files.hpp"
 #include "adapters/base/spawn.hpp"
 #include "adapters/formats/conversion/config_directory.hpp"
-#include "adapters/servers/local_files.hpp"
+#include "adapters/server/peers/local_files.hpp"
 #include "tools/quorate/home.hpp"
 
 namespace quorate::cli {

@@ -8,7 +8,7 @@
 
 #include "adapters/base/result.hpp"
 #include "adapters/machine/layout.hpp"
-#include "adapters/places/server/directory.hpp"
+#include "adapters/server/directory.hpp"
 #include "tools/quorate/user/acting_user.hpp"
 
 namespace quorate::cli {

@@ -8,7 +8,7 @@
 
 #include "adapters/base/files.hpp"
 #include "adapters/machine/home.hpp"
-#include "adapters/servers/network.hpp"
+#include "adapters/server/peers/network.hpp"
 #include "core/base/limits.hpp"
 #include "tools/cli/failure.hpp"
 #include "tools/cli/ports.hpp"

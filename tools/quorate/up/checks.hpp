@@ -6,7 +6,7 @@
 
 #include "adapters/base/result.hpp"
 #include "adapters/machine/layout.hpp"
-#include "adapters/places/machine/setup.hpp"
+#include "adapters/server/setup/setup.hpp"
 #include "tools/cli/ports.hpp"
 
 namespace quorate::cli {

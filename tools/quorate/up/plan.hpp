@@ -6,9 +6,9 @@
 #include <optional>
 #include <string>
 #include <vector>
-#include "adapters/places/machine/backup_setup.hpp"
-#include "adapters/places/machine/setup.hpp"
 #include "adapters/seed/former_identity.hpp"
+#include "adapters/server/setup/backup_setup.hpp"
+#include "adapters/server/setup/setup.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/restore/source.hpp"
 

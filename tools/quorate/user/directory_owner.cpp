@@ -7,9 +7,9 @@
 #include <array>
 #include <set>
 
-#include "adapters/places/server/directory.hpp"
 #include "adapters/process/port_users.hpp"
-#include "adapters/servers/network.hpp"
+#include "adapters/server/directory.hpp"
+#include "adapters/server/peers/network.hpp"
 #include "core/base/limits.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/user/acting_user.hpp"

@@ -13,7 +13,7 @@
 #include "adapters/kubeadm/node.hpp"
 #include "adapters/kubeadm/paths.hpp"
 #include "adapters/machine/file_lock.hpp"
-#include "adapters/places/server/adopting.hpp"
+#include "adapters/server/adopting.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/adopt/member_adoption.hpp"
 #include "tools/quorate/adopt/new_member.hpp"

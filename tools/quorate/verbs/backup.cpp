@@ -10,7 +10,7 @@
 #include "adapters/base/random.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/json/field.hpp"
-#include "adapters/places/machine/backup_setup.hpp"
+#include "adapters/server/setup/backup_setup.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/encryption.hpp"
 #include "tools/quorate/home.hpp"

@@ -3,8 +3,8 @@
 #include <iostream>
 
 #include "adapters/formats/conversion/survey.hpp"
-#include "adapters/places/machine/setup.hpp"
-#include "adapters/places/server/directory.hpp"
+#include "adapters/server/directory.hpp"
+#include "adapters/server/setup/setup.hpp"
 #include "core/findings.hpp"
 #include "tools/cli/replica_names.hpp"
 #include "tools/quorate/home.hpp"

@@ -1,7 +1,7 @@
 #include <iostream>
 
-#include "adapters/places/machine/generations.hpp"
-#include "adapters/places/server/directory.hpp"
+#include "adapters/server/directory.hpp"
+#include "adapters/server/setup/generations.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/places/server.hpp"

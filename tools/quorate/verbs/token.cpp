@@ -1,5 +1,5 @@
 // quorate token: prints a short-lived token with which a machine joins, or replaces the long-lived
-// one from which those are derived (adapters/servers/token.hpp).
+// one from which those are derived (adapters/server/peers/token.hpp).
 #include <iostream>
 
 #include "adapters/base/password_file.hpp"
