@@ -56,5 +56,6 @@ core_consensus = static_library('core_consensus',
   include_directories: root, link_with: core_rules, override_options: in_eights, cpp_args: consensus_args,
   dependencies: pure)
 
+subdir('server')
 subdir('wire')
 subdir('engine')

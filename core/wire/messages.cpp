@@ -10,6 +10,7 @@
 #include "core/wire/decision.hpp"
 #include "core/wire/event.hpp"
 #include "core/wire/peer.hpp"
+#include "core/wire/server.hpp"
 #include "core/wire/state.hpp"
 
 namespace quorate::wire {
@@ -116,6 +117,14 @@ std::string encode(const consensus::Acceptor& acceptor) { return encode_as(accep
 
 std::variant<consensus::Acceptor, WireError> decode_acceptor(std::string_view bytes) {
     return decode_as<consensus::Acceptor>(bytes, "acceptor");
+}
+
+std::string encode(const server::JournalEntry& entry) { return encode_as(entry); }
+
+std::optional<server::JournalEntry> decode_server_entry(std::string_view bytes) {
+    server::JournalEntry entry;
+    if (read_as(bytes, entry)) return std::nullopt;
+    return entry;
 }
 
 }  // namespace quorate::wire

@@ -16,6 +16,7 @@
 #include "core/consensus/protocol.hpp"
 #include "core/model/decision.hpp"
 #include "core/model/state.hpp"
+#include "core/server/journal.hpp"
 #include "core/wire/entry.hpp"
 #include "core/wire/number.hpp"
 
@@ -449,5 +450,6 @@ template const Shape& shape_of<PeerReport>();
 template const Shape& shape_of<JournalEntry>();
 template const Shape& shape_of<consensus::Packet>();
 template const Shape& shape_of<consensus::Acceptor>();
+template const Shape& shape_of<server::JournalEntry>();
 
 }  // namespace quorate::wire

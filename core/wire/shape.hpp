@@ -76,7 +76,7 @@ struct Shape {
 };
 
 // For the types that are encoded by themselves: Event, Command, Decision, State, ClusterRecord,
-// PeerReport, JournalEntry, and consensus::Packet and Acceptor.
+// PeerReport, JournalEntry, consensus::Packet and Acceptor, and server::JournalEntry.
 template <class T>
 const Shape& shape_of();
 

@@ -36,7 +36,7 @@ CLUSTER = set(
     "process promote read_through rebuild remove resize revision stall start status stop surroundings".split()
 )
 # Its own part in the consensus. What the others have accepted, and what was chosen, is not in the list.
-SERVERS = {"note_voter", "of", "start", "submit"}
+SERVERS = {"agent_started", "holds_lease", "note_voter", "state_at", "submit", "switch_off"}
 # State of the world itself, which the core never gets.
 KERNEL = {
     "agent_ended", "await_request", "claimed", "conflicts_percent", "coverage", "destructive_commands",

@@ -26,7 +26,8 @@ ARROWS = {
     "core/lifecycles": PURE[:4],
     "core": PURE[:5],
     "core/consensus": ["core/base", "core/model", "core/rules"],
-    "core/wire": ["core/base", "core/model", "core/consensus"],
+    "core/server": ["core/base", "core/model", "core/rules", "core/consensus"],
+    "core/wire": ["core/base", "core/model", "core/consensus", "core/server"],
     "core/engine": PURE,
     "adapters/base": ["core/base", "core/model"],
     "adapters/json": ["core/base", "adapters/base"],
@@ -35,7 +36,7 @@ ARROWS = {
     "adapters/formats": EDGE,
     "adapters/disk": EDGE,
     "adapters/etcd": EDGE + ["adapters/http"],
-    "adapters/journal": EDGE,
+    "adapters/journal": EDGE + ["core/server"],
     "adapters/http": EDGE,
     "adapters/places": EDGE + ["adapters/config"],
     "adapters/kube": EDGE + ["adapters/machine", "adapters/pki"],
@@ -47,7 +48,7 @@ ARROWS = {
                                   "adapters/sql", "adapters/status", "core", "core/rules"],
     "adapters/peer": EDGE + ["adapters/http", "adapters/pki", "core/consensus"],
     "adapters/server/peers": EDGE + ["adapters/http", "adapters/machine", "adapters/peer", "adapters/pki",
-                                "adapters/process", "core/consensus"],
+                                "adapters/process", "core/consensus", "core/server"],
     "adapters/pki": EDGE + ["adapters/machine", "core/consensus"],
     "adapters/process": EDGE + ["core/rules"],
     "adapters/revisions": EDGE + ["adapters/disk", "adapters/etcd", "adapters/pki", "core/rules"],
@@ -72,16 +73,16 @@ ARROWS = {
                                       "adapters/machine", "adapters/seed"],
     "adapters/questions": EDGE + ["adapters/disk", "adapters/http", "adapters/journal", "adapters/machine",
                                   "adapters/migration", "adapters/pki", "adapters/process", "adapters/seed",
-                                  "adapters/status", "core"],
+                                  "adapters/status", "core", "core/server"],
     # A place puts an agent together, so it stands above it. The agent sees only adapters/places.
     "adapters/server/setup": PLACE + ["adapters/backup", "adapters/etcd", "adapters/object_store",
-                                        "adapters/questions", "adapters/revisions", "adapters/revisions/import",
-                                        "adapters/kubeadm", "adapters/server/peers"],
+                                      "adapters/questions", "adapters/revisions", "adapters/revisions/import",
+                                      "adapters/kubeadm", "adapters/server/peers"],
     "adapters/places/pod": PLACE + ["adapters/config/vcluster", "adapters/etcd", "adapters/kube",
                                     "adapters/log", "adapters/revisions/import"],
     "adapters/server": PLACE + ["adapters/etcd", "adapters/journal", "adapters/kubeadm", "adapters/peer",
-                                       "adapters/server/setup", "adapters/questions", "adapters/server/peers",
-                                       "core/consensus"],
+                                "adapters/server/setup", "adapters/questions", "adapters/server/peers",
+                                "core/consensus", "core/server"],
     # A conversion writes what the places read, so it stands above them.
     "adapters/formats/conversion": PLACE + ["adapters/peer", "adapters/server/setup", "adapters/server",
                                             "adapters/revisions", "adapters/server/peers", "core/consensus"],
@@ -137,7 +138,7 @@ CLOCK_EXCEPTIONS = {
 
 
 def is_pure(folder):
-    return folder in PURE or folder == "core/consensus"
+    return folder in PURE or folder in ("core/consensus", "core/server")
 
 
 def may_include(folder, target):

@@ -63,3 +63,4 @@ test('replay', executable('replay_test', 'replay/replay_test.cpp',
 
 test('sim_report', executable('sim_report_test', 'sim/lanes_test.cpp',
   include_directories: root, link_with: sim_lib, dependencies: gtest_main), suite: ['unit', 'short'])
+subdir('core/server')
