@@ -62,7 +62,14 @@ Result<FindProbe::Answer> Answerer::answer(const FindProbe& asked) {
 
 // Reading the files does not disturb an agent, and reaches back further than its memory.
 Result<Decisions::Answer> Answerer::answer(const Decisions& asked) const {
-    ReplicaDecisions found = QUORATE_TRY(read_decisions(files_.journal, files_.replica, asked));
+    ReplicaDecisions found;
+    if (!files_.server_journal.empty() && !asked.event)
+        for (Explained& change : server_decisions(files_.server_journal))
+            if (change.is_main || asked.last) found.push_back({files_.replica, std::move(change)});
+    // A server that has never let its agent start has only its own journal.
+    if (!found.empty() && !present(files_.journal)) return found;
+    const ReplicaDecisions own = QUORATE_TRY(read_decisions(files_.journal, files_.replica, asked));
+    found.insert(found.begin(), own.begin(), own.end());
     if (!files_.migration.empty() && !asked.event)
         for (Explained& step : migration_decisions(migration::MigrationFiles(files_.migration)))
             found.push_back({files_.replica, std::move(step)});

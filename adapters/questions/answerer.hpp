@@ -29,6 +29,7 @@ struct ReplicaFiles {
     std::function<Result<std::string>()> etcd = {};
     // Puts the newest CA into `pki`. Not set: it is there.
     std::function<Result<void>()> fetch_ca = {};
+    std::filesystem::path server_journal = {};  // empty: it is not a server
 };
 
 class Answerer final : public Line {

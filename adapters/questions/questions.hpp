@@ -43,7 +43,8 @@ struct ReplicaDecision {
 };
 using ReplicaDecisions = std::vector<ReplicaDecision>;
 
-// The last main decisions of the agent, oldest first, and then the steps of a migration.
+// The last main decisions of the agent, oldest first, and then those of its server and the steps of
+// a migration.
 struct Decisions {
     static constexpr const char* name = "decisions";
     static constexpr Span work{};

@@ -7,6 +7,7 @@
 #include "adapters/base/replica_name.hpp"
 #include "adapters/journal/export.hpp"
 #include "adapters/journal/journal.hpp"
+#include "adapters/journal/server_journal.hpp"
 #include "adapters/status/explained_of.hpp"
 #include "core/explain.hpp"
 #include "core/wire/decision.hpp"
@@ -55,6 +56,24 @@ Result<Explained> decision_at(const journal::Source& source, EventSeq seq) {
     if (!read) return failure_of(FailureCause::journal, read.error());
     if (!found) return failure_of(FailureCause::input, "no such event; " + range, "--event");
     return with_cause(FailureCause::journal, std::move(*found));
+}
+
+std::string seen_by_server(const server::Facts& facts) {
+    if (facts.receipt)
+        return "the server got an answer from replica " +
+               std::to_string(facts.receipt->from.server.replica.value);
+    switch (facts.trigger) {
+        case server::Trigger::look:
+            return "the server looked at its machine";
+        case server::Trigger::stop:
+        case server::Trigger::reload:
+            return "the server got a signal";
+        case server::Trigger::children_stopped:
+            return "the children of the server have ended";
+        case server::Trigger::other:
+            break;
+    }
+    return "the server took part in the agreement";
 }
 
 }  // namespace
@@ -139,6 +158,30 @@ std::string seen_by_migration(const migration::MigrationEntry& entry) {
     text += entry.detail;
     if (ended.stop_requested) text += text.empty() ? "interrupted" : "; interrupted";
     return text;
+}
+
+Explained explained(const server::JournalEntry& entry) {
+    Explained one{.seq = {},
+                  .at = entry.wall,
+                  .observation = seen_by_server(entry.facts),
+                  .rules = entry.rules,
+                  .reason = {},
+                  .commands = entry.commands};
+    for (const std::string& rule : entry.rules) {
+        const server::RowText* row = server::row_named(rule);
+        one.reason.append(one.reason.empty() ? server_prefix : "; ")
+            .append(row == nullptr ? "a rule of a newer release" : row->because);
+        one.is_main |= row == nullptr || !row->is_routine;
+    }
+    return one;
+}
+
+std::vector<Explained> server_decisions(const std::filesystem::path& journal) {
+    std::vector<Explained> decisions;
+    if (const auto read = journal::read_server_journal(journal))
+        for (const server::JournalEntry& entry : read->entries)
+            decisions.push_back(explained(entry));
+    return decisions;
 }
 
 std::vector<Explained> migration_decisions(const migration::MigrationFiles& files) {

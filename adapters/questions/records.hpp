@@ -11,6 +11,7 @@
 
 #include "adapters/migration/state.hpp"
 #include "adapters/questions/questions.hpp"
+#include "core/server/journal.hpp"
 
 namespace quorate::questions {
 
@@ -34,6 +35,12 @@ Result<void> for_each_record(const journal::Source& source, EventSeq from,
 
 // "quorate-2", or in a pod "db-2", is replica 2; nullopt: another kind of owner.
 std::optional<Ordinal> replica_of(const journal::Source& source);
+
+// The journal of a server, in the form of an agent's. The events have no numbers, and each reason
+// begins with `server_prefix`. A journal that cannot be read has no decisions.
+std::vector<Explained> server_decisions(const std::filesystem::path& journal);
+Explained explained(const server::JournalEntry& entry);
+inline constexpr std::string_view server_prefix = "server: ";
 
 // The journal of a migration, in the form of an agent's. The events have no numbers.
 std::vector<Explained> migration_decisions(const migration::MigrationFiles& files);

@@ -10,6 +10,7 @@
 #include "adapters/etcd/url.hpp"
 #include "adapters/questions/agent_socket.hpp"
 #include "adapters/server/agent_keeper.hpp"
+#include "adapters/server/peers/batches.hpp"
 #include "adapters/server/setup/generations.hpp"
 #include "adapters/server/shared_files.hpp"
 #include "core/consensus/set_claim.hpp"
@@ -22,8 +23,6 @@ constexpr std::size_t door_threads = 4;
 // Questions that may take long have their own, so that they do not delay a status.
 constexpr std::size_t question_threads = 2;  // for the volume
 constexpr std::size_t request_threads = 4;   // for the agent
-// A server that was removed sends only its greeting and a few polls.
-constexpr std::size_t unlisted_batch_size_max = 1 << 10;
 constexpr Span door_patience = minutes(1);
 // So a server is accepted for no longer than this after its certificate has expired.
 constexpr Span door_connection_age_max = minutes(10);
@@ -31,6 +30,8 @@ constexpr Span admission_deadline = seconds(10);
 constexpr Span try_ports_deadline = seconds(5);  // longer than one closed port takes
 
 http::Page packet_page(const consensus::Packet& packet) { return page_of(wire::encode(packet)); }
+
+http::Page stranger_refused() { return {403, "only a server of this cluster may ask this"}; }
 
 std::string small_file(const std::filesystem::path& file) {
     return read_file(file).value_or(std::nullopt).value_or("");
@@ -251,17 +252,11 @@ std::optional<OtherServer> Door::caller_of(const http::Call& call) const {
     return OtherServer{*replica, standing_of(*replica, keys, list), keys};
 }
 
-void Door::answer_batch(const OtherServer& caller, const http::Call& call,
+void Door::answer_batch(const std::optional<OtherServer>& caller, const http::Call& call,
                         const http::Respond& respond) {
-    const bool is_unlisted = caller.standing == consensus::Standing::unlisted;
-    const auto batch = is_unlisted && call.body.size() > unlisted_batch_size_max
-                           ? std::nullopt
-                           : wire::decode_body<consensus::MessageBatch>(call.body);
-    const std::string address(call.address);
-    if (batch && batch->from.server.replica == caller.replica)
-        return respond(packet_page({replication_.receive(*batch, caller.standing, address)}));
-    if (is_unlisted) replication_.note_unlisted_caller(address, std::nullopt);
-    respond({400, "this is no batch of that server"});
+    const auto answer = replication_.take(read_call(caller, std::string(call.address), call.body));
+    if (answer->receipt) return respond(packet_page({*answer->receipt}));
+    respond(caller ? http::Page{400, "this is no batch of that server"} : stranger_refused());
 }
 
 // A request may wait for a thread until after its sender was locked out.
@@ -275,10 +270,11 @@ Result<void> Door::check_still_listed(const OtherServer& caller) const {
 void Door::answer(const http::Call& call, const http::Respond& respond) {
     if (call.path == join_path) return answer_stranger(call, respond);
     const auto caller = caller_of(call);
-    if (!caller) return respond({403, "only a server of this cluster may ask this"});
-    if (call.path == batch_path) return answer_batch(*caller, call, respond);
+    if (call.path == batch_path) return answer_batch(caller, call, respond);
+    if (!caller) return respond(stranger_refused());
+    // The step keeps track of callers with an unlisted key, whatever they ask.
     if (caller->standing == consensus::Standing::unlisted)
-        replication_.note_unlisted_caller(std::string(call.address), std::nullopt);
+        replication_.take(server::Called{caller, std::string(call.address)});
     if (caller->standing != consensus::Standing::listed)
         return respond({403, "the calling server is not listed in this cluster"});
     const auto work = questions::work_of_agent(std::string(call.body));
@@ -339,7 +335,7 @@ void Door::answer_stranger(const http::Call& call, const http::Respond& respond)
     const auto joining = wire::decode_body<consensus::JoinRequest>(request->packet);
     if (!joining)
         return send({consensus::HelloReply{
-            replication_.boot(), hello.cluster, pki::server_key_in(identity_.certificates),
+            replication_.node().boot, hello.cluster, pki::server_key_in(identity_.certificates),
             clock::wall(), hooks_.member_serves(), other_acceptors(view),
             members_of_servers(layout_, view)}});
     if (token->ends != Instant{} && token->ends <= clock::wall())
@@ -448,7 +444,8 @@ void Door::set_claim(const consensus::SetClaim& change, const std::string& addre
         if (const auto state = state_after(ended); !state)
             return reply(
                 {state.error().what, !refusal || refusal->refusal != Refusal::not_possible});
-        if (change.claim == VolumeClaim::adopting) replication_.address_is(change.replica, address);
+        if (change.claim == VolumeClaim::adopting)
+            replication_.take(server::AddressLearned{change.replica, address});
         reply({"", false, replication_.chosen(), replication_.contacts().addresses()});
     };
     replication_.submit(change, admission_deadline, handed);
@@ -481,7 +478,7 @@ void Door::submit_admission(const consensus::AdmitServer& change,
         if (!state) return reply({state.error().what, state.error().kind != FailureKind::refused});
         const auto listed = server_with_id(*state, applicant.id);
         if (!listed) return reply({"the server was removed again at once"});
-        replication_.address_is(listed->replica, applicant.address);
+        replication_.take(server::AddressLearned{listed->replica, applicant.address});
         hooks_.print_line("server " + applicant.name + " at " + applicant.address +
                           " joins as replica " + std::to_string(listed->replica.value));
         reply({"", false, replication_.chosen(), replication_.contacts().addresses()});

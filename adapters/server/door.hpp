@@ -41,7 +41,7 @@ class Door {
     void answer_here(const http::Call& call, const http::Respond& respond);
     void answer(const http::Call& call, const http::Respond& respond);
     std::optional<OtherServer> caller_of(const http::Call& call) const;
-    void answer_batch(const OtherServer& caller, const http::Call& call,
+    void answer_batch(const std::optional<OtherServer>& caller, const http::Call& call,
                       const http::Respond& respond);
     Result<void> check_still_listed(const OtherServer& caller) const;
     void answer_question(const OtherServer& caller, const http::Call& call,

@@ -5,8 +5,6 @@
 #include "adapters/kubeadm/paths.hpp"
 #include "adapters/kubeadm/static_pod.hpp"
 #include "adapters/server/agent_keeper.hpp"
-#include "adapters/server/directory.hpp"
-#include "adapters/server/peers/calls.hpp"
 
 namespace quorate::servers {
 namespace {
@@ -26,37 +24,26 @@ std::string why_a_pod_may_start(const KubeadmNode& node) {
 
 }  // namespace
 
-KubeadmWatch::KubeadmWatch(Loop& loop, machine::Layout layout, consensus::ServerName self,
+KubeadmWatch::KubeadmWatch(machine::Layout layout,
                            std::function<void(const std::string&)> print_line)
-    : layout_(std::move(layout)),
-      self_(self),
-      print_line_(std::move(print_line)),
-      epoch_of_control_plane_(kubeadm::epoch_of_control_plane()),
-      tasks_(loop, 1) {}
+    : layout_(std::move(layout)), print_line_(std::move(print_line)) {}
 
-bool KubeadmWatch::look() {
+KubeadmNode KubeadmWatch::look() {
     const KubeadmNode node = kubeadm::examine_node();
     const NodeStep step = next_node_step(node);
-    if (step == NodeStep::leave) {
+    if (step == NodeStep::leave)
         report_held_agent("kubeadm reset has run on its node, so its server leaves the cluster");
-        if (const auto noted = node.was_reset ? Result<void>() : kubeadm::note_reset(); !noted)
-            print_line_(text_of(noted.error()));
-        leave();
-        return false;
-    }
-    renew_certificates();
-    if (step == NodeStep::run_agent) return true;
-    report_held_agent(why_a_pod_may_start(node));
-    return false;
+    else
+        renew_certificates();
+    if (step == NodeStep::hold_agent) report_held_agent(why_a_pod_may_start(node));
+    return node;
 }
 
-void KubeadmWatch::follow(const ClusterRecord& record, MemberId serving) {
-    if (!control_plane_is_stale(record, self_.replica, serving, epoch_of_control_plane_)) return;
-    epoch_of_control_plane_ = record.epoch;
+void KubeadmWatch::restart_control_plane(Epoch epoch) const {
     print_line_(
         "etcd's data was restored or rebuilt; ends the control plane, which the kubelet starts "
         "again");
-    const auto missed = kubeadm::restart_control_plane(record.epoch);
+    const auto missed = kubeadm::restart_control_plane(epoch);
     if (!missed) return print_line_(text_of(missed.error()));
     for (const std::string& name : *missed)
         print_line_("found no process of " + name + "; if it runs on this node, restart it");
@@ -69,21 +56,6 @@ void KubeadmWatch::renew_certificates() {
     if (!renewed) return print_line_(text_of(renewed.error()));
     for (const std::filesystem::path& file : *renewed)
         print_line_("renewed " + file.string());
-}
-
-// The other agents remove the member when the quorum allows that. The last server only stops.
-void KubeadmWatch::leave() {
-    if (std::exchange(is_asking_to_leave_, true)) return;
-    tasks_.run([this] {
-        const auto reply = ask_change(layout_, consensus::RemoveServer{self_.id});
-        const auto* refusal = reply ? std::get_if<Refused>(&reply->outcome) : nullptr;
-        const bool is_last = refusal != nullptr && refusal->refusal == Refusal::not_possible;
-        const Result<void> marked = is_last ? mark_as_removed(layout_) : Result<void>();
-        return std::function<void()>([this, marked] {
-            is_asking_to_leave_ = false;
-            if (!marked) print_line_(text_of(marked.error()));
-        });
-    });
 }
 
 void KubeadmWatch::report_held_agent(const std::string& why) const {

@@ -1,5 +1,6 @@
 // The process of `quorate server` on a machine that belongs to a cluster. It takes part in the
 // consensus, keeps the copies of the shared state and the hosts file current, and runs the agent.
+// core/server decides all of that.
 //
 //     quorate server ┬─ quorate run (the agent) ── etcd
 //                    └─ quorate migrate run, during a migration that was begun here
@@ -26,8 +27,9 @@ enum class ServerEnd {
 
 // The caller holds the directory's lock, and has called use_as_hosts_file(), or for an adopted
 // member prepare_adopted_volume(). `hosts_file`: empty for members that are known by their
-// addresses. To be called on the main thread.
+// addresses. `release`: of this program. To be called on the main thread.
 Result<ServerEnd> run_server(const machine::Layout& layout, const std::filesystem::path& hosts_file,
+                             const std::string& release,
                              const std::function<void(const std::string&)>& print_line);
 
 // The address at which the other servers and clients are to reach this one.
@@ -38,8 +40,5 @@ std::vector<std::string> known_doors(const LocalServer& server);
 
 // Writes what this server needs to join again, if it has a directory for that.
 Result<void> remember_membership(const machine::Layout& layout, const LocalServer& server);
-
-// "3 servers. One may fail."
-std::string tolerance_of(std::uint32_t voters);
 
 }  // namespace quorate::servers

@@ -13,12 +13,12 @@
 #include "adapters/pki/server_key.hpp"
 #include "adapters/server/peers/network.hpp"
 #include "core/consensus/protocol.hpp"
+#include "core/server/step.hpp"
 
 namespace quorate::servers {
 
 // The size of all shared files together. A message holds them once, and a batch eight messages.
 inline constexpr std::size_t shared_files_size_max = 48 << 10;
-inline constexpr std::size_t batch_messages_max = 8;
 inline constexpr std::size_t packet_size_max = 512 << 10;
 
 // Such as "b and c"; a replica that is not listed is named by its ordinal.
@@ -65,12 +65,7 @@ http::Page page_of(const Result<std::string>& answer);
 
 peer::Files certificate_files(const machine::Layout& layout, Ordinal self);
 
-// The other end of a connection that has an agent's certificate of this cluster.
-struct OtherServer {
-    Ordinal replica;  // that the certificate names
-    consensus::Standing standing = consensus::Standing::unlisted;
-    consensus::KeyChain keys = {};  // that it has shown
-};
+using server::OtherServer;
 
 // Sends nothing to a key that is not listed. Keeps its connection between calls. May be used from
 // any thread, one call at a time.

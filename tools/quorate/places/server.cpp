@@ -6,6 +6,7 @@
 #include "adapters/base/wording.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/config/owners_etcd.hpp"
+#include "adapters/journal/server_journal.hpp"
 #include "adapters/kubeadm/node.hpp"
 #include "adapters/kubeadm/paths.hpp"
 #include "adapters/machine/record.hpp"
@@ -412,6 +413,7 @@ questions::ReplicaFiles ServerRemote::files_of(Ordinal replica) const {
                                   .migration = server.cluster(),
                                   .etcd = etcd};
     files.former_servers = servers::former_servers(server);
+    files.server_journal = journal::server_journal_in(server.cluster());
     return files;
 }
 

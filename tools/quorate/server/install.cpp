@@ -11,6 +11,7 @@
 #include "adapters/process/etcd_binary.hpp"
 #include "adapters/process/pid_file.hpp"
 #include "adapters/questions/ask_status.hpp"
+#include "adapters/server/announcements.hpp"
 #include "adapters/server/directory.hpp"
 #include "adapters/server/server.hpp"
 #include "tools/quorate/places/server.hpp"

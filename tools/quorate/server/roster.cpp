@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "adapters/base/files.hpp"
+#include "adapters/server/announcements.hpp"
 #include "adapters/server/directory.hpp"
 #include "adapters/server/peers/network.hpp"
 #include "adapters/server/peers/other_servers.hpp"

@@ -29,6 +29,7 @@
 #include "adapters/server/setup/generations.hpp"
 #include "adapters/server/shared_files.hpp"
 #include "core/rules/etcd_versions.hpp"
+#include "tools/cli/commit.hpp"
 #include "tools/quorate/accept_loss.hpp"
 #include "tools/quorate/etcd_access.hpp"
 #include "tools/quorate/server/replacement.hpp"
@@ -182,7 +183,7 @@ Result<servers::ServerEnd> convert_and_run(const ServerArguments& arguments,
     }
     formats::note_current_format(formats::server_number_file(layout),
                                  formats::server_directory.number);
-    return servers::run_server(layout, hosts_file, print_now);
+    return servers::run_server(layout, hosts_file, release(), print_now);
 }
 
 Result<void> run_until_stopped(const ServerArguments& arguments,

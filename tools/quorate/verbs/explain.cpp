@@ -35,9 +35,13 @@ struct ExplainArguments : TargetArguments {
 // A line for each fault, request and action. False: there is none.
 bool print_events(const incident::Incident& incident, const ReplicaDecisions& decisions) {
     std::vector<LiveEvent> events = events_of(incident);
-    // The steps of a migration are in no agent's journal.
+    // The decisions of servers and the steps of a migration are in no agent's journal.
     for (const auto& [replica, decision] : decisions)
-        if (decision.seq == EventSeq{}) events.push_back({decision.at, decision.reason});
+        if (decision.seq == EventSeq{})
+            events.push_back({decision.at, decision.reason.starts_with(questions::server_prefix)
+                                               ? "replica " + std::to_string(replica.value) + ", " +
+                                                     decision.reason
+                                               : decision.reason});
     for (const std::string& line : render_events(events))
         std::cout << wrapped("", line, line.find(' ') + 1, output_columns());
     return !events.empty();

@@ -4,6 +4,8 @@
 
 #include <iostream>
 
+#include "adapters/base/files.hpp"
+#include "adapters/journal/server_journal.hpp"
 #include "adapters/questions/records.hpp"
 #include "replay/timeline.hpp"
 #include "tools/cli/commit.hpp"
@@ -14,10 +16,37 @@
 namespace quorate::cli {
 namespace {
 
+// What another release has decided stands as it was decided then.
+Result<void> replay_server(const std::filesystem::path& file, bool quiet) {
+    if (!present(file)) return bad_input(file.string() + ": not found");
+    const auto read =
+        QUORATE_TRY(with_cause(FailureCause::journal, journal::read_server_journal(file)));
+    std::size_t agreeing = 0;
+    for (const server::JournalEntry& entry : read.entries) {
+        const Explained change = questions::explained(entry);
+        const bool agrees = replays(entry);
+        if (!agrees && entry.release == release())
+            return failure_of(FailureCause::journal,
+                              file.string() + ": the decision at " + replay::utc(entry.wall) +
+                                  " is not what the rules decide now: " + change.reason);
+        agreeing += agrees ? 1 : 0;
+        if (!quiet) std::cout << replay::utc(entry.wall) << "  " << change.reason << "\n";
+    }
+    std::cout << std::flush;
+    if (!read.unreadable.empty())
+        return failure_of(FailureCause::journal, file.string() + ": " + read.unreadable);
+    std::cout << "server: " << agreeing << " of " << read.entries.size()
+              << " decisions agree with the journal"
+              << (agreeing < read.entries.size() ? "; another release has made the others" : "")
+              << std::endl;
+    return {};
+}
+
 Result<void> replay_journal(const std::string& path, bool quiet) {
     const std::filesystem::path file = path;
     if (const migration::MigrationFiles files(file.parent_path()); files.state() == file)
         return replay_migration(files, quiet);
+    if (journal::server_journal_in(file.parent_path()) == file) return replay_server(file, quiet);
     const auto source = QUORATE_TRY(questions::open_source(path));
     const auto whole = QUORATE_TRY(with_cause(FailureCause::journal, WholeJournal::of(*source)));
     const replay::Verdict verdict = replay::replay(whole, release());
@@ -37,7 +66,8 @@ void add_replay(const Verb& program) {
     auto quiet = std::make_shared<bool>(false);
     const Verb verb =
         program.add_verb("replay", "replays a journal and checks that the decisions match");
-    verb.add_option("path", *path, "a journal directory, an exported file, or a migration.json")
+    verb.add_option("path", *path,
+                    "a journal directory, an exported file, a server.journal or a migration.json")
         .required();
     verb.add_flag("--quiet", *quiet, "print only the result, without the timeline");
     verb.runs([path, quiet] { return replay_journal(*path, *quiet); });

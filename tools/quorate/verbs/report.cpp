@@ -33,7 +33,7 @@ struct ReportArguments {
 
 struct ReportSources {
     Accounts accounts;
-    questions::ReplicaDecisions migration;  // its steps, which have a journal of their own
+    questions::ReplicaDecisions steps;  // of servers and a migration, which have their own journals
 };
 
 // The journals of a cluster's directory, the exports in a directory, or else the path itself.
@@ -63,7 +63,12 @@ Result<void> read_local_accounts(const ReportArguments& arguments, ReportSources
         name += (name.empty() ? "" : ", ") + normal_path(path).filename().string();
         const migration::MigrationFiles files(local_remote(path)->migration_folder());
         for (Explained& step : questions::migration_decisions(files))
-            into.migration.push_back({Ordinal{0}, std::move(step)});
+            into.steps.push_back({Ordinal{0}, std::move(step)});
+        const auto cluster = local_remote(path);
+        for (const Replica& replica : cluster->replicas())
+            for (Explained& step :
+                 questions::server_decisions(cluster->files_of(replica.ordinal).server_journal))
+                into.steps.push_back({replica.ordinal, std::move(step)});
         for (const fs::path& one : journals_at(path))
             into.accounts.read(one);
     }
@@ -79,7 +84,7 @@ Result<void> fetch_accounts(const ReportArguments& arguments, ReportSources& int
     // The accounts already have a note on a replica that does not answer.
     for (const auto& reply : ask_each(*target, target->replicas(), questions::Decisions{.last = 1}))
         if (reply.answer)
-            std::ranges::copy_if(*reply.answer, std::back_inserter(into.migration),
+            std::ranges::copy_if(*reply.answer, std::back_inserter(into.steps),
                                  [](const auto& one) { return one.decision.seq == EventSeq{}; });
     return {};
 }
@@ -96,13 +101,15 @@ Result<void> fail_without_events(const Accounts& accounts) {
                           (accounts.notes.empty() ? "" : ". " + accounts.notes.front()));
 }
 
-void add_migration_steps(const questions::ReplicaDecisions& steps, incident::Incident& into) {
+void add_steps(const questions::ReplicaDecisions& steps, incident::Incident& into) {
     for (const auto& [replica, step] : steps)
-        if (step.at >= into.from && !step.reason.empty())
+        if (step.at >= into.from && step.is_main && !step.reason.empty())
             into.entries.push_back({step.at,
                                     replica,
                                     incident::Kind::action,
-                                    "migration: " + step.reason,
+                                    step.reason.starts_with(questions::server_prefix)
+                                        ? step.reason
+                                        : "migration: " + step.reason,
                                     {},
                                     step.observation});
     std::ranges::stable_sort(into.entries, {}, &incident::Entry::at);
@@ -121,7 +128,7 @@ Result<void> write_incident(const ReportArguments& arguments,
     QUORATE_TRY(read_accounts(arguments, sources));
     incident::Incident found = sources.accounts.incident();
     if (found.events == 0) return fail_without_events(sources.accounts);
-    add_migration_steps(sources.migration, found);
+    add_steps(sources.steps, found);
     const ReplicaNames names = replica_names();
     if (!names.caveat.empty()) found.notes.push_back(names.caveat);
     for (const std::string& note : found.notes)
