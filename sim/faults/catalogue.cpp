@@ -165,6 +165,14 @@ constexpr FaultKind kinds[] = {
     {staggered,      "staggered",     network, transient,     Shape::groups,         lasting, 0, 0},
     // As "unhealthy", but it is the agent's check of etcd's files that fails. etcd runs on.
     {bad_storage,    "bad storage",   disk,    transient,     Shape::replica,        lasting, 0, 0},
+    // Only the server's process ends or stands. Its agent ends with it, and its etcd runs on.
+    {crash_server,   "crash server",  process, transient,     Shape::replica,        at_once, 0, 0},
+    {pause_server,   "pause server",  process, transient,     Shape::replica,        lasting, 0, 0},
+    // A copy of the first machine runs in the network of the second.
+    {copy_machine,   "copy machine",  person,  operator_step, Shape::two,            lasting, 0, 0},
+    {move_address,   "move address",  network, transient,     Shape::replica,        at_once, 0, 0},
+    // The server is cut off, and a person there gives the others up and approves the rebuild.
+    {take_over,      "take over",     person,  operator_step, Shape::replica,        minutes(3), 0, 0},
 };
 // clang-format on
 
@@ -373,6 +381,8 @@ bool needs_a_host(Fault fault) {
     return (fault >= drop_watch && fault <= forbidden) ||
            std::find(std::begin(others), std::end(others), fault) != std::end(others);
 }
+
+bool needs_servers(Fault fault) { return fault >= crash_server && fault <= take_over; }
 
 Version release_of(std::uint32_t number) {
     return {number / 10'000, number / 100 % 100, number % 100};

@@ -143,6 +143,11 @@ enum class Fault : std::uint8_t {
     backup_away,
     staggered,
     bad_storage,
+    crash_server,
+    pause_server,
+    copy_machine,
+    move_address,
+    take_over,
     count_,
 };
 inline constexpr auto faults_count = static_cast<std::size_t>(Fault::count_);
@@ -186,6 +191,8 @@ bool is_drawn(Fault fault);
 
 // Faults of the host's API and of its store, which servers do not have.
 bool needs_a_host(Fault fault);
+// Faults of the process and the address of a server, which pods do not have.
+bool needs_servers(Fault fault);
 
 // The number of a crash episode encodes the point and the command that the crash waits for.
 inline constexpr std::uint32_t crash_points = 3;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <utility>
 
 #include "sim/world/world.hpp"
 
@@ -21,7 +22,8 @@ bool takes_node(const Episode& episode, std::uint8_t o) {
 bool begins_with_a_step(Fault fault) {
     return fault == Fault::fill || fault == Fault::store || fault == Fault::stuck_claim ||
            fault == Fault::multi_attach || fault == Fault::force_delete ||
-           fault == Fault::rollout || fault == Fault::quota || fault == Fault::zone_loss;
+           fault == Fault::rollout || fault == Fault::quota || fault == Fault::zone_loss ||
+           fault == Fault::copy_machine;
 }
 
 }  // namespace
@@ -55,7 +57,8 @@ void Episodes::note_in_a_repair(Fault fault) {
 }
 
 bool Episodes::apply(const Episode& episode) {
-    if (!world_.has_host() && needs_a_host(episode.fault)) return false;
+    if (world_.has_host() ? needs_servers(episode.fault) : needs_a_host(episode.fault))
+        return false;
     const bool waits = episode.fault == Fault::fill;
     if (kind_of(episode.fault).lasts_most == Span{} && !waits) return apply_now(episode);
     if (begins_with_a_step(episode.fault) && !apply_now(episode)) return false;
@@ -91,6 +94,12 @@ bool Episodes::apply_now(const Episode& episode) {
             if (!world_.agents[one]->alive()) return false;
             world_.crash_agent(one);
             return true;
+        case Fault::crash_server:
+            return world_.servers.crash(one);
+        case Fault::copy_machine:
+            return world_.servers.copy(one, episode.other);
+        case Fault::move_address:
+            return world_.servers.move_address(one);
         case Fault::crash:
             world_.agents[one]->plan_crash(
                 {static_cast<CrashPoint>(1 + episode.number % crash_points),
@@ -337,6 +346,8 @@ bool Episodes::apply_now(const Episode& episode) {
         case Fault::backup_away:
         case Fault::staggered:
         case Fault::bad_storage:
+        case Fault::pause_server:
+        case Fault::take_over:
         case Fault::count_:
             break;
     }
@@ -427,6 +438,7 @@ void Episodes::end_those(Ends ended) {
             world_.reset(episode.other);
         }
         if (episode.fault == Fault::future_event) world_.replace_agent(episode.one);
+        if (episode.fault == Fault::copy_machine) world_.servers.end_copy();
         deletes_ |= episode.fault == Fault::store;
         some = true;
     }
@@ -489,6 +501,9 @@ void Episodes::refresh() {
     for (std::uint8_t o = 0; o < World::size; ++o) {
         // Acts only on changes: a process that started in between was never frozen.
         if (agent_still[o] != agent_still_[o]) world_.agents[o]->freeze(agent_still[o]);
+        const bool server_still = is_active(Fault::freeze, o) || is_active(Fault::pause_server, o);
+        if (std::exchange(server_still_[o], server_still) != server_still)
+            world_.servers.freeze(o, server_still);
         if (etcd_still[o] != etcd_still_[o]) world_.cluster.freeze(o, etcd_still[o]);
         if (held[o] != world_.pods[o].held) world_.hold(o, held[o]);
         world_.cluster.slow_start(o, slow[o]);

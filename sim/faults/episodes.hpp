@@ -140,6 +140,7 @@ class Episodes : private PartOfWorld {
     std::array<Instant, families> last_{};  // when a fault of the family last began or ended
     std::array<bool, Network::size> agent_still_{};
     std::array<bool, Network::size> etcd_still_{};
+    std::array<bool, Network::size> server_still_{};
     std::array<bool, Network::size> left_over_{};
     std::array<std::uint32_t, Network::size> wrong_{};  // the release of a wrong binary
     std::array<Version, Network::size> right_{};        // ... and what was there before it

@@ -44,6 +44,7 @@ bool cuts(const Episode& episode, Span since, std::uint8_t from, std::uint8_t to
         return clogs(episode, since, from) || clogs(episode, since, to);
     if (episode.fault == Fault::half_open || episode.fault == Fault::one_way)
         return episode.one == from && episode.other == to;
+    if (episode.fault == Fault::take_over) return episode.one == from || episode.one == to;
     // `unnamed`: its name cannot be resolved. `no_names`: it cannot resolve any name.
     if (episode.fault == Fault::unnamed) return episode.one == to;
     if (episode.fault == Fault::no_names) return episode.one == from;

@@ -50,10 +50,12 @@ const char* name_of(Kind kind) {
             return "news_again";
         case Kind::name_found:
             return "name_found";
-        case Kind::consensus_message:
-            return "consensus_message";
-        case Kind::consensus_wake:
-            return "consensus_wake";
+        case Kind::server_call:
+            return "server_call";
+        case Kind::server_receipt:
+            return "server_receipt";
+        case Kind::server_timer:
+            return "server_timer";
     }
     return "?";
 }

@@ -36,8 +36,9 @@ enum class Kind : std::uint8_t {
     relist,
     news_again,
     name_found,
-    consensus_message,
-    consensus_wake,
+    server_call,
+    server_receipt,
+    server_timer,
 };
 const char* name_of(Kind kind);
 

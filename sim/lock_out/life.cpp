@@ -8,8 +8,8 @@
 
 #include "core/base/limits.hpp"
 #include "core/consensus/lock_out.hpp"
-#include "core/consensus/participant.hpp"
 #include "core/consensus/roster.hpp"
+#include "core/server/step.hpp"
 #include "sim/kernel/streams.hpp"
 
 namespace quorate::sim {
@@ -54,15 +54,16 @@ class RobbedCluster {
         ServerName name;
         KeyChain chain;
         Acceptor disk;
-        std::optional<Participant> running = {};
+        Addresses addresses = {};  // the address of a machine is its number
+        std::optional<server::Node> running = {};
+        Instant seeks_at = {};
         Instant starts_at = {};  // while it is off
         bool is_gone = false;    // it has a new disk, which is another Machine
-        std::map<std::size_t, Instant> sends_list_at = {};
     };
     struct InTransit {
         std::size_t from = 0;
-        std::size_t to = 0;
-        Message message;
+        std::uint64_t boot = 0;  // of the sender
+        server::Sending sending;
     };
 
     std::uint64_t below(std::uint64_t bound) {
@@ -124,8 +125,12 @@ class RobbedCluster {
         KeyChain chain = machines_[door].chain;
         chain.insert(chain.begin(), {applicant.credentials.key, name->admission});
         const Proposal given = newest_;
+        const server::Node* sponsor = machines_[door].running ? &*machines_[door].running : nullptr;
         machines_.push_back(
-            {*name, chain, {{name->replica, AcceptorId{id.value}}, given.rank.ballot, given}});
+            {*name,
+             chain,
+             {{name->replica, AcceptorId{id.value}}, given.rank.ballot, given},
+             sponsor != nullptr ? sponsor->contacts.addresses() : machines_[door].addresses});
         print(name_of(machines_.size() - 1) + " joins through " + name_of(door));
         start(machines_.size() - 1);
         pass(seconds(3));
@@ -178,7 +183,7 @@ class RobbedCluster {
         if (!machines_[m].running) return Refused{Refusal::not_reachable, "that server is off"};
         const RequestId id{++last_id_};
         const Instant deadline = now_ + seconds(10);
-        carry_out(m, machines_[m].running->submit({id, change, deadline}, now_));
+        take(m, server::Requested{{id, change, deadline}});
         while (!outcomes_.contains(id) && now_ <= deadline)
             pass(tick);
         return outcomes_.contains(id) ? outcomes_.at(id) : Unknown{"that server went off"};
@@ -196,8 +201,21 @@ class RobbedCluster {
 
     void start(std::size_t m) {
         Machine& machine = machines_[m];
-        machine.running.emplace(machine.disk, below(UINT64_MAX), now_);
-        machine.running->note_voter(MemberId{machine.name.id.value});
+        // A person has named every machine so far with --server.
+        std::vector<std::string> doors;
+        for (std::size_t other = 0; other < m; ++other)
+            doors.push_back(std::to_string(other));
+        machine.running.emplace(server::Start{machine.name,
+                                              machine.addresses,
+                                              false,
+                                              {},
+                                              below(UINT64_MAX),
+                                              "",
+                                              std::move(doors)},
+                                now_);
+        take(m, server::AddressLearned{machine.name.replica, std::to_string(m)});
+        take(m, server::AcceptorLoaded{machine.disk, below(UINT64_MAX)});
+        take(m, server::MemberProbed{MemberId{machine.name.id.value}});
     }
 
     void power_off(std::size_t m) {
@@ -239,15 +257,18 @@ class RobbedCluster {
         }
         if (!machine.running) return;
         if (stolen_ && m != stolen_ && (starts || below(10) == 0)) attack(m);
-        if (machine.running->wake_at() <= now_) carry_out(m, machine.running->wake(now_));
+        if (machine.running->wake_at <= now_) take(m, server::Woken{});
+        if (machine.seeks_at <= now_) {
+            machine.seeks_at = now_ + server::seek_period;
+            take(m, server::SeekIsDue{});
+        }
         if (m != stolen_ && below(20) == 0) do_the_agents_work(m);
     }
 
     // Members follow the desired replicas, and a lock-out gets its new secrets.
     void do_the_agents_work(std::size_t m) {
-        Participant& participant = *machines_[m].running;
-        if (participant.state() == nullptr) return;
-        const SharedState& state = *participant.state();
+        if (state_of(*machines_[m].running) == nullptr) return;
+        const SharedState& state = *state_of(*machines_[m].running);
         ClusterRecord record = *state.record;
         record.replicas = {};
         for (const auto& [replica, server] : state.servers)
@@ -262,52 +283,52 @@ class RobbedCluster {
         } else if (state.files.front().text.empty()) {
             change = WriteFiles{state.files_revision, {{"token", "new"}}};
         }
-        if (change)
-            carry_out(
-                m, participant.submit({RequestId{++last_id_}, *change, now_ + seconds(5)}, now_));
+        if (change) take(m, server::Requested{{RequestId{++last_id_}, *change, now_ + seconds(5)}});
     }
 
-    Standing standing_at(std::size_t m, Ordinal claimed, const KeyChain& chain) const {
-        return standing_of(claimed, chain, *key_list_of(machines_[m].disk));
+    server::OtherServer seen_at(std::size_t m, Ordinal claimed, const KeyChain& chain) const {
+        return {claimed, standing_of(claimed, chain, *key_list_of(machines_[m].disk)), chain};
     }
 
-    void carry_out(std::size_t m, const Ready& ready) {
+    // A server that learns of its removal runs on, as the thief's does.
+    std::optional<server::CallAnswer> take(std::size_t m, const server::Input& input) {
         Machine& machine = machines_[m];
-        if (ready.must_sync) machine.disk = machine.running->acceptor();
-        for (const auto& [to, message] : ready.messages) {
-            if (const auto* chosen = std::get_if<Chosen>(&message); chosen != nullptr && !to)
-                note_chosen(chosen->proposal);
-            if (is_locked_out_ && m != stolen_) listen(m, message);
-            for (std::size_t other = 0; other < machines_.size(); ++other)
-                if (other != m &&
-                    to.value_or(machines_[other].name.replica) == machines_[other].name.replica)
-                    send(m, other, message);
+        server::Effects effects = step(*machine.running, input, now_);
+        if (effects.must_sync) {
+            machine.disk = machine.running->participant->acceptor();
+            effects = step(*machine.running, server::Synced{}, now_);
         }
-        for (const RequestEnded& ended : ready.ended)
+        machine.addresses = machine.running->contacts.addresses();
+        if (state_of(*machine.running) != nullptr)
+            note_chosen(machine.running->participant->chosen());
+        for (server::Sending& sending : effects.sendings) {
+            const std::uint64_t ticks = has_faults_ && below(20) == 0 ? below(40) : below(2);
+            in_transit_.insert({now_ + tick * static_cast<int>(ticks),
+                                {m, machine.running->boot, std::move(sending)}});
+        }
+        for (const RequestEnded& ended : effects.ended)
             outcomes_[ended.id] = ended.outcome;
+        return effects.answer;
     }
 
-    // Both ends check the other's key (adapters/server/replication.cpp).
-    void send(std::size_t from, std::size_t to, const Message& message) {
-        const Machine& receiver = machines_[to];
-        if (!receiver.running || below(100) < lost_percent_ ||
-            standing_at(from, receiver.name.replica, receiver.chain) == Standing::unlisted)
-            return;
-        const std::uint64_t ticks = has_faults_ && below(20) == 0 ? below(60) : below(3);
-        in_transit_.insert({now_ + tick * static_cast<int>(ticks), {from, to, message}});
-    }
-
+    // Both ends check the other's key (adapters/server/peers/calls.hpp).
     void deliver(const InTransit& sent) {
-        Machine& sender = machines_[sent.from];
-        if (!machines_[sent.to].running) return;
-        const Standing standing = standing_at(sent.to, sender.name.replica, sender.chain);
-        if (may_send(standing, sent.message))
-            carry_out(sent.to,
-                      machines_[sent.to].running->receive(sender.name.replica, sent.message, now_));
-        if (standing == Standing::listed || !sender.running || now_ < sender.sends_list_at[sent.to])
-            return;
-        sender.sends_list_at[sent.to] = now_ + seconds(2);
-        if (const auto list = sender.running->newest_list()) send(sent.from, sent.to, *list);
+        const Machine& sender = machines_[sent.from];
+        if (!sender.running || sender.running->boot != sent.boot) return;
+        if (is_locked_out_ && sent.from != stolen_)
+            for (const Posted& posted : sent.sending.batch.messages)
+                listen(sent.from, posted.message);
+        const std::size_t to = std::stoul(sent.sending.address);
+        const Machine& receiver = machines_[to];
+        server::Answered answer{sent.sending.to, sent.sending.address,
+                                seen_at(sent.from, receiver.name.replica, receiver.chain)};
+        if (receiver.running && below(100) >= lost_percent_ &&
+            answer.from.standing != Standing::unlisted)
+            answer.receipt =
+                take(to, server::Called{seen_at(to, sender.name.replica, sender.chain),
+                                        std::to_string(sent.from), 0, sent.sending.batch})
+                    ->receipt;
+        take(sent.from, answer);
     }
 
     void note_chosen(const Proposal& chosen) {
@@ -354,9 +375,8 @@ class RobbedCluster {
 
     void attack(std::size_t m) {
         const ServerName& own = machines_[*stolen_].name;
-        Participant& victim = *machines_[m].running;
-        const bool is_hostile =
-            is_locked_out_ || (victim.state() != nullptr && was_removed(*victim.state(), own));
+        const SharedState* known = state_of(*machines_[m].running);
+        const bool is_hostile = is_locked_out_ || (known != nullptr && was_removed(*known, own));
         const Ordinal claimed{static_cast<std::uint32_t>(below(limits::replicas_max))};
         const bool is_itself = is_hostile && below(2) == 0;
         const SharedState& listed = machines_[m].disk.accepted->state;
@@ -368,8 +388,17 @@ class RobbedCluster {
         const Ordinal name = is_itself ? own.replica : claimed;
         const Message message = forgery(machines_[m].disk);
         const std::vector<KeyChain> chains = chains_of_thief();
-        if (may_send(standing_at(m, name, chains[is_hostile ? below(chains.size()) : 0]), message))
-            carry_out(m, victim.receive(name, message, now_));
+        // The thief greets as the listed server of that name would, from that server's address.
+        const Addresses& addresses = machines_[m].addresses;
+        const ListedServer* namesake = listed.servers.find(name);
+        const Greeting greeting{namesake != nullptr
+                                    ? ServerName{name, namesake->id, namesake->admission}
+                                    : ServerName{name, ServerId{UINT64_MAX}, listed.admissions + 1},
+                                1, 0, "", machines_[m].disk.accepted->reconfigurations};
+        take(m, server::Called{
+                    seen_at(m, name, chains[is_hostile ? below(chains.size()) : 0]),
+                    addresses.contains(name) ? *addresses.find(name) : std::to_string(*stolen_), 0,
+                    MessageBatch{greeting, {{message}}}});
         expect(machines_[m].disk.accepted->state.files.front().text != forged &&
                    machines_[m].disk.promised.proposer != 0,
                name_of(m) + " has accepted a forgery");
@@ -392,8 +421,7 @@ class RobbedCluster {
                                     ServerId{UINT64_MAX},
                                     {},
                                     {ServerKey{"thief"}, stolen_token_revision_ + below(3)}};
-        carry_out(m, machines_[m].running->submit(
-                         {RequestId{++last_id_}, applicant, now_ + seconds(5)}, now_));
+        take(m, server::Requested{{RequestId{++last_id_}, applicant, now_ + seconds(5)}});
     }
 
     void check_the_end() {
@@ -402,7 +430,7 @@ class RobbedCluster {
         expect(state.servers.size() == staying().size(), "the list has a machine of the thief");
         expect(newest_.acceptors.size() == staying().size(), "a server that stays has no vote");
         for (const std::size_t m : staying()) {
-            const SharedState* known = machines_[m].running->state();
+            const SharedState* known = state_of(*machines_[m].running);
             expect(known != nullptr && *known == state && !machines_[m].disk.promised_keys,
                    name_of(m) + " is stranded");
         }

@@ -1,4 +1,4 @@
-// One simulated lock-out. Servers with keys run the consensus of the core: they join, are rebuilt
+// One simulated lock-out. Servers with keys run the step of core/server: they join, are rebuilt
 // and removed, go off, and lose messages. A thief has the disk of one that is listed, or of one
 // that was removed. It calls every server under any name, with forged proposals, and takes the
 // messages for any address. A person repeats the lock-out until it is agreed. It checks that

@@ -31,6 +31,16 @@ void Agreement::loaded(const consensus::Acceptor& acceptor) {
         acceptor.accepted ? growth_of(*acceptor.accepted) : consensus::GrowthCounts{};
 }
 
+void Agreement::copy_takes_part() { rolled_back_at_ = world_.kernel.now; }
+
+// S26: only a list that was chosen removes a server.
+void Agreement::removed(const consensus::ServerName& server, bool is_apart) {
+    if (is_apart || server_with_id(newest_.state, server.id) != server) return;
+    if (!findings_.excused(Excuse::old_acceptor, "S26", world_.oracles.lasts(rolled_back_at_)))
+        findings_.report("S26", name(static_cast<std::uint8_t>(server.replica.value)) +
+                                    " sets its data aside as removed, although it is listed");
+}
+
 // S26: a rollback excuses the loss of some writes, but not that of the other acceptors.
 void Agreement::synced(const consensus::Acceptor& acceptor) {
     synced_[acceptor.name.id] = progress_of(acceptor);

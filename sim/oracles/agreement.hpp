@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/consensus/acceptor.hpp"
+#include "core/consensus/roster.hpp"
 #include "sim/oracles/findings.hpp"
 #include "sim/world/network.hpp"
 #include "sim/world/parts.hpp"
@@ -17,8 +18,12 @@ class Agreement : private PartOfOracles {
   public:
     Agreement(World& world, Findings& findings) : PartOfOracles(world, findings) {}
 
-    void loaded(const consensus::Acceptor& acceptor);  // an agent starts with it
+    void loaded(const consensus::Acceptor& acceptor);  // a server starts with it
     void synced(const consensus::Acceptor& acceptor);
+    // A copy of a machine is taken for its original, whose later promises it lacks.
+    void copy_takes_part();
+    // The server sets all its data aside. `is_apart`: Servers::is_apart().
+    void removed(const consensus::ServerName& server, bool is_apart);
     void round_begins(std::uint8_t o) { index_before_round_[o] = newest_.rank.index; }
     // The round of this agent has ended with a quorum. False: a later proposal was chosen first.
     bool chosen(std::uint8_t o, const consensus::Proposal& proposal);

@@ -75,6 +75,7 @@ void Oracles::restarting_beside(std::uint8_t o, std::uint8_t other) {
 }
 
 void Oracles::carrying_out(std::uint8_t agent, const Command& command) {
+    if (world_.servers.is_apart(agent)) return;
     // Data that was damaged under a running etcd counts as lost once the agent can see the damage.
     // Until then the member seemed to hold all that it acknowledged.
     const bool looks = std::holds_alternative<ExamineDisk>(command.body) ||
@@ -253,6 +254,7 @@ static bool only_admits(const World& world, const Command& command) {
 // S11: an agent that changes the cluster holds the lease at this instant. S12: it knows the current
 // members. S13: no accused member is still in the cluster when its alarm is disarmed.
 void Oracles::changing(std::uint8_t agent, const Command& command, Fence fence) {
+    if (world_.servers.is_apart(agent)) return;
     ++findings_.counts.fenced;
     if (!world_.store.holds(agent, fence, world_.kernel.now))
         report("S11", name(Ordinal{agent}) +

@@ -79,11 +79,17 @@ constexpr ExcuseRow excuses[] = {
      "rebuild, and lead after a restore without a quorum",
      "with that rebuild; after a restore, when the cluster has healed"},
     {Excuse::old_acceptor, ExcuseKind::excuse, "S26",
-     "writes of the record are lost after the volume of a server went back",
+     "writes of the record are lost after the volume of a server went back, or a server that "
+     "could not know has taken a copy of its machine for it",
      "when the cluster has healed"},
     {Excuse::given_up, ExcuseKind::excuse, "S26",
      "the writes of the record that only the servers had that a person gives up",
      "with that proposal"},
+    {Excuse::other_side, ExcuseKind::excuse, "S3 S4",
+     "servers that a person has given up while they were cut off, or a founder whose disk went "
+     "back and that no other server reaches, go on by a record of their own. The oracles follow "
+     "the other side, and the writes of this one are not owed",
+     "when the sides have met, for a side that S29 stops. Otherwise when a person has chosen"},
     {Excuse::just_failed, ExcuseKind::excuse, "S1 S23",
      "a voter counts as alive although it has stopped serving or lost its volume",
      "3 s later, for decisions taken from then on"},

@@ -32,6 +32,7 @@ enum class Excuse : std::uint8_t {
     vouched_down,
     old_acceptor,
     given_up,
+    other_side,
     just_failed,
     just_changed,
     just_scaled,

@@ -316,6 +316,17 @@ void Oracles::check_content(std::uint8_t leader) {
 }
 
 void Oracles::acknowledged(std::uint8_t via, std::uint64_t write) {
+    // The person has given these writes up with their side. No server could know of that before the
+    // sides have met (S29).
+    if (world_.servers.is_apart(via)) {
+        if (world_.servers.must_have_stopped(via))
+            report(
+                "S29",
+                name(via) + " takes a write, although its side was given up and has met the other");
+        else
+            excused(Excuse::other_side, "S4", true);
+        return;
+    }
     ++findings_.counts.acknowledged;
     const auto writes = std::ssize(world_.cluster.process(via).hashes);
     const ClusterId cluster = world_.cluster.data(via)->cluster;
@@ -334,6 +345,13 @@ void Oracles::acknowledged(std::uint8_t via, std::uint64_t write) {
     promised_[write] = cluster;
     saved_.resize(owed_.size());
     saved_[write] = true;
+}
+
+// S17, for the journal of a server.
+void Oracles::server_decided(std::uint8_t o, const server::JournalEntry& entry) {
+    if (!replays(entry))
+        report("S17",
+               "the server of " + name(o) + " decides otherwise when its journal is replayed");
 }
 
 void Oracles::decided(std::uint8_t agent, const State& after, const Decision& decision) {
@@ -374,6 +392,7 @@ void Oracles::after_event() {
     for (std::uint8_t o = 0; o < Network::size; ++o) {
         note_service(o);
         if (!world_.cluster.able(o)) continue;
+        if (excused(Excuse::other_side, "S3", world_.servers.is_apart(o))) continue;
         // The founders could not ask this replica, which gets no more clients.
         const bool was_not_asked = silent_at_founding_[o] && !world_.desires(o);
         if (excused(Excuse::two_clusters, "S3", was_not_asked && founded_unaware())) continue;

@@ -66,6 +66,8 @@ class Oracles : private PartOfWorld {
     void reconfigured(std::uint8_t leader);
     void acknowledged(std::uint8_t via, std::uint64_t write);
     void decided(std::uint8_t agent, const State& after, const Decision& decision);
+    void server_decided(std::uint8_t o, const server::JournalEntry& entry);
+    void report(const char* id, std::string what) { findings_.report(id, std::move(what)); }
     void released(std::uint8_t agent, CommandId command, CommandId committed);
     void issued(std::uint8_t agent, const Command& command);
     void carrying_out(std::uint8_t agent, const Command& command);
@@ -155,7 +157,6 @@ class Oracles : private PartOfWorld {
     static constexpr std::uint64_t commands_per_minute = 480;
     static constexpr std::uint64_t starts_per_minute = 42;
 
-    void report(const char* id, std::string what) { findings_.report(id, std::move(what)); }
     void check_restraint(std::uint8_t agent, const Command& command);
     void stamping(std::uint8_t o, const StampVolume& stamp);
     void setting_aside(std::uint8_t o);

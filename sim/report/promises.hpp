@@ -40,6 +40,8 @@ inline constexpr Promise promises[] = {
     {"S26",  "agents that keep the record without a host never lose a write of it, unless a volume is rolled back or a person gives up a majority", "two agents that act on different records"},
     {"S27",  "until all members of a running etcd are adopted, no agent removes a voter, moves a member's data or compacts, and on machines members change hands one at a time", "a removed member that no agent brings back, or healthy data that is set aside"},
     {"S28",  "data with acknowledged writes that the cluster is known to lack is reported as a loss, and is never pruned until a person accepts that", "a healthy status after a rollback, while the last copy of the later writes expires"},
+    {"S29",  "a side that a person has given up takes no writes once it has met the side that has gone on", "two clusters behind one name that both take writes for ever"},
+    {"S30",  "no server takes the copy of a machine for its original while the original calls it, or once the original has answered the copy", "two machines that vote as one server"},
     {"L1",   "once the faults are over, the cluster becomes as desired, stays so and survives one more failure, and every operation ends without its command", "a cluster that stays half repaired"},
     {"L3",   "the leader is removed only when no other member can lead", "elections that a repair could have avoided"},
     {"L4",   "an alarm, a changed volume or a stuck learner is noticed within two checks", "damage that spreads before anything is done"},

@@ -52,6 +52,7 @@ class Writer {
           backup_draws_(options.seed + (1ULL << 57)),
           link_draws_(options.seed + (1ULL << 56)),
           storage_draws_(options.seed + (1ULL << 55)),
+          server_draws_(options.seed + (1ULL << 53)),
           wanted_(tape.replicas) {
         for (std::size_t i = 0; i < faults_count; ++i) {
             const auto fault = static_cast<Fault>(i);
@@ -91,7 +92,12 @@ class Writer {
             if (lives_with(fault, operation_draws_, 15)) operations_.push_back(fault);
         for (const Fault fault : {Fault::abort, Fault::unhealthy, Fault::replace_pod})
             if (lives_with(fault, operation_draws_, 30)) disturbances_.push_back(fault);
-        if (tape.place == PlaceKind::pods || !options.faults.empty()) return;
+        if (tape.place == PlaceKind::pods) return;
+        for (const Fault fault : {Fault::crash_server, Fault::pause_server, Fault::copy_machine,
+                                  Fault::move_address, Fault::take_over})
+            if (lives_with(fault, server_draws_, fault == Fault::crash_server ? 30 : 15))
+                server_faults_.push_back(fault);
+        if (!options.faults.empty()) return;
         has_power_cut_ = draws_.chance(30);
         all_go_back_ = draws_.chance(5);
     }
@@ -127,6 +133,10 @@ class Writer {
                                       .at = storage_draws_.between(begin, end),
                                       .lasts = storage_draws_.between(seconds(2), seconds(30))});
         if (links_stagger_) add_staggered_partition(begin);
+        for (const Fault fault : server_faults_)
+            for (std::uint64_t left = lasts(fault) ? 1 : 1 + server_draws_.below(5); left > 0;
+                 --left)
+                add_fault_of_server(fault, begin);
         std::stable_sort(tape_.episodes.begin(), tape_.episodes.end(),
                          [](const Episode& a, const Episode& b) { return a.at < b.at; });
     }
@@ -200,6 +210,28 @@ class Writer {
                 static_cast<std::uint8_t>(database_draws_.below(std::max(tape_.replicas, 1U)));
         }
         tape_.episodes.push_back(episode);
+    }
+
+    // A take-over needs time for its rebuild. A copy is mistaken most easily by a server that has
+    // been cut off from the original.
+    void add_fault_of_server(Fault fault, Span begin) {
+        const auto some = [&] {
+            return static_cast<std::uint8_t>(server_draws_.below(std::max(tape_.replicas, 1U)));
+        };
+        Episode episode{
+            .fault = fault, .one = some(), .at = server_draws_.between(begin, end_), .lasts = {}};
+        if (lasts(fault))
+            episode.lasts = server_draws_.between(seconds(5), kind_of(fault).lasts_most);
+        if (fault == Fault::copy_machine) episode.other = some();
+        tape_.episodes.push_back(episode);
+        if (fault != Fault::copy_machine || !server_draws_.chance(50)) return;
+        const auto left = static_cast<std::uint16_t>(1U << some());
+        tape_.episodes.push_back(
+            {.fault = Fault::partition,
+             .left = left,
+             .right = static_cast<std::uint16_t>(((1U << World::size) - 1) & ~left),
+             .at = episode.at,
+             .lasts = server_draws_.between(seconds(4), seconds(15))});
     }
 
     // One replica is cut off, and the pod of another waits for it.
@@ -340,6 +372,8 @@ class Writer {
     Draws backup_draws_;
     Draws link_draws_;
     Draws storage_draws_;
+    Draws server_draws_;
+    std::vector<Fault> server_faults_;
     std::vector<Fault> database_faults_;
     std::uint64_t wanted_;
     std::array<std::uint64_t, faults_count> weights_{};

@@ -54,6 +54,9 @@ Settings Agent::settings() const {
     settings.policy = world_.config.policy;
     settings.quota = Bytes{world_.config.quota_mib << 20};
     settings.backs_up = world_.config.backs_up;
+    if (const auto& server = world_.volumes[self_].server;
+        server && server->given_up_by.id.value != 0)
+        settings.given_up_by = server->given_up_by.replica;
     settings.generation = generation_;
     settings.feature_level = installed_build_;
     if (flaw_ == GenerationFlaw::unreadable) settings.generation_failure = "its file is damaged";
@@ -133,7 +136,7 @@ void Agent::start() {
     next.kind = Kind::probe;
     world_.kernel.schedule(milliseconds(50), next);
     begin_peers();
-    if (!world_.has_host()) world_.servers.start(self_);
+    if (!world_.has_host()) world_.servers.agent_started(self_);
 }
 
 void Agent::leave_etcd() {
@@ -144,7 +147,12 @@ void Agent::leave_etcd() {
 }
 
 void Agent::die() {
-    if (!alive_) return world_.cluster.end(self_, ExitClass::killed);  // the leftover etcd, if any
+    const bool server_was_on = world_.servers.switch_off(self_);
+    if (!alive_) {
+        world_.cluster.end(self_, ExitClass::killed);  // the leftover etcd, if any
+        if (server_was_on) world_.agent_ended(self_);
+        return;
+    }
     const ChangePhase change = state().change.phase;
     if (change == ChangePhase::expelling || change == ChangePhase::adding)
         world_.coverage.is_true(Sometimes::an_agent_dies_between_removal_and_addition);

@@ -88,7 +88,7 @@ class Agent final : private PartOfWorld,
     Span until_overdue(const Command& command);  // until its outcome is `unknown`
 
     void start();
-    void die();         // ends at once, with its etcd
+    void die();         // ends at once, with its etcd and its server
     void leave_etcd();  // ends at once; its etcd runs on, and the next life finds it
     void keep_from_starting(bool kept) { kept_from_starting_ = kept; }
     // Posts every observation twice that a watch, a probe or a peer can repeat.

@@ -189,7 +189,8 @@ void Agent::request_ended(CommandId id, Ended outcome, CommandResult result) {
     post(CommandEnded{id, std::move(outcome), std::move(result)});
 }
 
-// False: the command is not one for the store. The request has the number of its slot, plus one.
+// False: the command is not one for the store. The request has the life of this agent, which
+// its server may outlive, and the number of its slot.
 bool Agent::ask_other_agents(std::uint32_t slot) {
     const Command command = waiting_[slot].command;
     consensus::Change change;
@@ -202,23 +203,25 @@ bool Agent::ask_other_agents(std::uint32_t slot) {
     else
         return false;
     waiting_[slot].free = false;
-    world_.servers.submit(self_, consensus::RequestId{slot + 1ULL}, std::move(change),
+    world_.servers.submit(self_, consensus::RequestId{life_ << 32 | slot}, std::move(change),
                           until_overdue(command));
     return true;
 }
 
 void Agent::store_answered(consensus::RequestEnded ended) {
-    const Waiting waiting = waiting_[ended.id.value - 1];
-    waiting_[ended.id.value - 1].free = true;
+    if (ended.id.value >> 32 != life_) return;
+    const auto slot = static_cast<std::uint32_t>(ended.id.value);
+    const Waiting waiting = waiting_[slot];
+    waiting_[slot].free = true;
     if (std::holds_alternative<Done>(ended.outcome) &&
         std::holds_alternative<AcquireLease>(waiting.command.body))
-        return lease_granted(waiting, world_.servers.of(self_).state()->lease.fence);
+        return lease_granted(waiting, world_.servers.state_at(self_)->lease.fence);
     // A conflict comes with the record that is there [adapters/agent/outbox.cpp]. Each record has
     // been shown, so that is news only to an agent that takes the store for behind.
     if (const auto* refusal = std::get_if<Refused>(&ended.outcome);
         refusal != nullptr && refusal->refusal == Refusal::conflict &&
         std::holds_alternative<WriteRecord>(waiting.command.body) && state().facts.record_there)
-        if (const consensus::SharedState* shared = world_.servers.of(self_).state())
+        if (const consensus::SharedState* shared = world_.servers.state_at(self_))
             post(RecordSeen{shared->record, {}});
     answer(waiting, std::move(ended.outcome));
 }
@@ -237,7 +240,7 @@ void Agent::lease_granted(const Waiting& waiting, Fence fence) {
 
 bool Agent::fenced(Fence fence) const {
     if (!world_.has_host())
-        return world_.servers.of(self_).holds_lease(fence, world_.kernel.now + seconds(1));
+        return world_.servers.holds_lease(self_, fence, world_.kernel.now + seconds(1));
     return world_.api_admits(self_) &&
            world_.store.holds(self_, fence, world_.kernel.now + seconds(1));
 }

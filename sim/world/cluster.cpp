@@ -311,7 +311,7 @@ bool Cluster::able(std::uint8_t leader) const {
 
 std::optional<std::uint8_t> Cluster::able_leader() const {
     for (std::uint8_t o = 0; o < size; ++o)
-        if (able(o)) return o;
+        if (able(o) && !is_apart_[o]) return o;
     return std::nullopt;
 }
 

@@ -240,6 +240,8 @@ class Cluster : private Footing {
     void reset(std::uint8_t ordinal);                 // breaks all its connections now
     void read_through(std::uint8_t ordinal);          // a linearizable read through it is made now
     std::optional<std::uint8_t> able_leader() const;  // the first leader that can commit now
+    // The leader of the side of a split that the oracles do not follow is no able_leader().
+    void set_apart(std::uint8_t o, bool is_apart) { is_apart_[o] = is_apart; }
     std::size_t group_size(std::uint8_t leader) const;  // voters that follow it
     bool able(std::uint8_t leader) const;
     // Changes whenever another leader may be able to commit.
@@ -356,6 +358,7 @@ class Cluster : private Footing {
     std::array<Version, Network::size> binaries_;
     std::optional<Version> downgrade_;
     std::array<Process, Network::size> processes_;
+    std::array<bool, size> is_apart_{};
     std::array<Span, Network::size> slow_{};
     std::array<Medium, Network::size> media_{};
     std::array<Surroundings, Network::size> surroundings_{};

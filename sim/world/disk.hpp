@@ -9,10 +9,10 @@
 #include <vector>
 
 #include "core/base/ids.hpp"
-#include "core/consensus/acceptor.hpp"
 #include "core/engine/ports.hpp"
 #include "core/model/disk.hpp"
 #include "core/model/state.hpp"
+#include "core/server/step.hpp"
 
 namespace quorate::sim {
 
@@ -146,6 +146,18 @@ struct StagedRestore {
     bool is_prepared = false;
 };
 
+// What a server keeps beside its acceptor (adapters/server/peers/local_files.hpp).
+struct ServerFiles {
+    consensus::ServerName self;
+    consensus::KeyChain keys;
+    consensus::KeyList list = {};
+    consensus::Addresses addresses = {};
+    bool stands_alone = false;
+    consensus::ServerName given_up_by = {};
+    server::OthersRecalled memory = {};
+    bool is_apart = false;  // Servers::is_apart(), which no server reads
+};
+
 struct Volume {
     std::optional<VolumeIdentity> identity;
     std::optional<VolumeIdentity> identity_before;  // the one before the last stamp
@@ -154,8 +166,9 @@ struct Volume {
     std::vector<std::string> deleted;    // the paths of those that are gone
     Journal journal;
     std::optional<StagedRestore> staged;
-    std::optional<consensus::Acceptor> acceptor;  // only without a host
-    std::optional<Instant> split_since;  // its server has gone on alone (sim/world/servers.hpp)
+    // These two only without a host.
+    std::optional<consensus::Acceptor> acceptor;
+    std::optional<ServerFiles> server;
 };
 
 }  // namespace quorate::sim

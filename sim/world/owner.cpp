@@ -224,9 +224,13 @@ void Owner::carry_out(std::uint8_t o, Command& command) {
 
 void Owner::ask(std::uint8_t o, VolumeClaim claim) {
     const MemberStatus own = world_.cluster.status(o);
-    const consensus::SetClaim change{claim, Ordinal{o}, "replica-" + std::to_string(int{o}),
-                                     units_[o].id,
-                                     own.serves ? running_member(own) : RunningMember{}};
+    const consensus::SetClaim change{
+        claim,
+        Ordinal{o},
+        "replica-" + std::to_string(int{o}),
+        units_[o].id,
+        own.serves ? running_member(own) : RunningMember{},
+        {consensus::ServerKey{std::to_string(units_[o].id.value >> 24)}}};
     if (has_record_) {
         const auto agent = world_.agent_to_ask(o);
         if (agent && world_.network.linked(o, *agent))
@@ -253,7 +257,7 @@ void Owner::restart(std::uint8_t o) {
 // Quorate's files are set aside only after the record has let the member go.
 void Owner::give_back(std::uint8_t o) {
     // systemctl returns only when the processes of the unit have ended.
-    if (world_.agents[o]->alive()) return;
+    if (world_.agents[o]->alive() || world_.servers.is_on(o)) return;
     units_[o].restarted.reset();
     if (server_with_id(world_.servers.newest(), units_[o].id)) {
         ask(o, VolumeClaim::foreign);
@@ -262,7 +266,7 @@ void Owner::give_back(std::uint8_t o) {
     }
     Volume& volume = world_.volumes[o];
     volume.identity = volume.identity_before = std::nullopt;
-    volume.acceptor.reset();
+    world_.servers.forget(o);
     world_.oracles.journal_lost(o);
     world_.set_journal_aside(o);
     units_[o].id = {};

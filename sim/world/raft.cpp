@@ -514,8 +514,9 @@ void Cluster::happen(const Happening& what) {
         case Kind::relist:
         case Kind::news_again:
         case Kind::name_found:
-        case Kind::consensus_message:
-        case Kind::consensus_wake:
+        case Kind::server_call:
+        case Kind::server_receipt:
+        case Kind::server_timer:
             return;
     }
 }

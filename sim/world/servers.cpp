@@ -1,296 +1,343 @@
+// The process of each server: its inputs, and the effects of its step. This is the counterpart of
+// adapters/server.
 #include "sim/world/servers.hpp"
 
 #include <algorithm>
 #include <utility>
 
-#include "core/consensus/roster.hpp"
+#include "core/consensus/lock_out.hpp"
 #include "sim/world/world.hpp"
 
 namespace quorate::sim {
 namespace {
 
-constexpr Span split_lasts = seconds(20);
+// The payloads of Kind::server_timer.
+constexpr std::uint32_t server_wakes = 0;
+constexpr std::uint32_t server_seeks = 1;
+constexpr std::uint32_t agent_starts = 2;
 
-consensus::AcceptorName new_acceptor_of(std::uint8_t o, Streams& streams) {
-    return {Ordinal{o}, consensus::AcceptorId{streams.draw(o, Purpose::consensus)}};
-}
+constexpr Span unit_restarts_after = seconds(2);
+constexpr Span agent_backoff_min = milliseconds(200);
 
 }  // namespace
 
-void Servers::found() {
-    world_.volumes[0].acceptor = consensus::founding_acceptor(
-        new_acceptor_of(0, world_.kernel.streams), world_.store.desired);
-    newest_ = *world_.volumes[0].acceptor->accepted;
+Volume& Servers::volume_of(std::uint8_t slot) {
+    return slot == copy_slot ? copy_->volume : world_.volumes[slot];
 }
 
-void Servers::found(const consensus::Acceptor& first) {
-    world_.volumes[first.name.replica.value].acceptor = first;
-    mirror(*first.accepted);
+std::uint8_t Servers::replica_of(std::uint8_t slot) const {
+    return slot == copy_slot ? copy_->of : slot;
 }
 
-void Servers::start(std::uint8_t o) {
-    Streams& streams = world_.kernel.streams;
-    std::optional<consensus::Acceptor>& stored = world_.volumes[o].acceptor;
-    if (!stored || stored->name.replica != Ordinal{o}) {
-        stored = consensus::Acceptor{new_acceptor_of(o, streams), {}, {}};
-        world_.volumes[o].split_since.reset();
+void Servers::later(std::uint8_t slot, Kind kind, Span after, std::uint32_t payload) {
+    Happening what;
+    what.kind = kind;
+    what.target = slot;
+    what.guard = machines_[slot].life;
+    what.payload = payload;
+    world_.kernel.schedule(after, what);
+}
+
+void Servers::switch_on(std::uint8_t o) {
+    machines_[o].is_on = true;
+    machines_[o].starts_at = {};
+    start(o);
+}
+
+bool Servers::switch_off(std::uint8_t o) {
+    end(o);
+    return std::exchange(machines_[o].is_on, false);
+}
+
+// The files of another replica's server are of no use here. In half of the lives the memory of the
+// others goes back with the volume, as with a copy of the whole machine.
+void Servers::start(std::uint8_t slot) {
+    Machine& machine = machines_[slot];
+    const Ordinal self{replica_of(slot)};
+    std::optional<ServerFiles>& files = volume_of(slot).server;
+    if (!files || files->self.replica != self) {
+        files = machine.last_files;
+        if (!files) return;
+        files->stands_alone = files->is_apart = false;
+        files->given_up_by = {};
     }
-    world_.oracles.agreement().loaded(*stored);
-    Server& server = servers_[o];
-    server.participant.emplace(*stored, streams.draw(o, Purpose::consensus), world_.kernel.now);
-    server.shown.reset();
-    server.wake_at = Instant{};
-    carry_out(o, server.participant->wake(world_.kernel.now));
+    if (world_.config.seed % 2 == 1) machine.memory = files->memory;
+    std::vector<std::string> doors;
+    for (const Ordinal replica : world_.store.desired.ordinals())
+        if (replica != self) doors.push_back(std::to_string(replica.value));
+    const std::uint64_t boot = world_.kernel.streams.draw(slot, Purpose::consensus);
+    machine.node.emplace(server::Start{files->self, files->addresses, files->stands_alone,
+                                       files->given_up_by, boot, "", std::move(doors)},
+                         world_.kernel.now);
+    machine.started_at = world_.kernel.now;
+    machine.is_frozen = false;
+    step(*machine.node, server::AddressLearned{self, address_of(slot)}, world_.kernel.now);
+    step(*machine.node, machine.memory, world_.kernel.now);
+    later(slot, Kind::server_timer, Span{}, server_seeks);
+    load(slot);
+}
+
+void Servers::load(std::uint8_t slot) {
+    Streams& streams = world_.kernel.streams;
+    const Ordinal self{replica_of(slot)};
+    std::optional<consensus::Acceptor>& stored = volume_of(slot).acceptor;
+    if (!stored || stored->name.replica != self)
+        stored = {{self, consensus::AcceptorId{streams.draw(slot, Purpose::consensus)}}, {}, {}};
+    if (slot != copy_slot) world_.oracles.agreement().loaded(*stored);
+    machines_[slot].entropy = streams.draw(slot, Purpose::consensus);
+    take(slot, server::AcceptorLoaded{*stored, machines_[slot].entropy});
+}
+
+void Servers::end(std::uint8_t slot) {
+    Machine& machine = machines_[slot];
+    ++machine.life;
+    machine.node.reset();
+    machine.published.reset();
+    machine.split_since.reset();
+    machine.wake_at = {};
+    machine.welcomed_at = {};
+    machine.agent_is_allowed = false;
+    machine.agent_failures = 0;
+}
+
+// The agent gets SIGKILL when its parent ends. A unit that is stopping is not started again.
+bool Servers::crash(std::uint8_t o) {
+    if (!machines_[o].node || world_.pods[o].phase != Pod::Phase::running) return false;
+    end(o);
+    machines_[o].starts_at = world_.kernel.now + unit_restarts_after;
+    world_.agents[o]->leave_etcd();
+    return true;
+}
+
+bool Servers::copy(std::uint8_t o, std::uint8_t beside) {
+    const Volume& volume = world_.volumes[o];
+    if (copy_ || !volume.server || volume.server->self.replica != Ordinal{o}) return false;
+    copy_ = MachineCopy{o, beside, {}, {}};
+    copy_->volume.server = volume.server;
+    copy_->volume.acceptor = volume.acceptor;
+    ++machines_[copy_slot].moves;
+    machines_[copy_slot].memory = machines_[o].memory;
+    start(copy_slot);
+    return true;
+}
+
+void Servers::end_copy() {
+    end(copy_slot);
+    copy_.reset();
+}
+
+void Servers::ask_to_stop(std::uint8_t o, StopUrgency urgency) {
+    machines_[o].urgency = urgency;
+    machines_[o].is_frozen = false;  // systemd sends SIGCONT after SIGTERM
+    if (machines_[o].node) take(o, server::StopAsked{});
 }
 
 void Servers::submit(std::uint8_t o, consensus::RequestId id, consensus::Change change,
                      Span within) {
-    const Instant now = world_.kernel.now;
-    carry_out(o, servers_[o].participant->submit({id, std::move(change), now + within}, now));
+    if (answers(o))
+        take(o, server::Requested{{id, std::move(change), world_.kernel.now + within}});
+    else if (id != unawaited)
+        world_.agents[o]->store_answered(
+            {id, Refused{Refusal::not_reachable, "the server does not answer"}});
 }
 
 void Servers::note_voter(std::uint8_t o, MemberId voter) {
-    servers_[o].participant->note_voter(voter);
-    carry_out(o, servers_[o].participant->wake(world_.kernel.now));
+    if (answers(o) && machines_[o].node->facts.voter != voter) take(o, server::MemberProbed{voter});
+}
+
+const consensus::SharedState* Servers::state_at(std::uint8_t o) const {
+    return machines_[o].published ? &*machines_[o].published : nullptr;
+}
+
+bool Servers::holds_lease(std::uint8_t o, Fence fence, Instant until) const {
+    return answers(o) && participant_of(o) != nullptr &&
+           participant_of(o)->holds_lease(fence, until);
 }
 
 void Servers::happen(const Happening& what) {
-    const std::uint8_t o = what.target;
-    const Agent& agent = *world_.agents[o];
-    if (agent.alive() && agent.frozen()) return world_.kernel.schedule(milliseconds(100), what);
-    if (what.kind == Kind::consensus_message) return deliver(what);
-    if (agent.alive() && what.guard == servers_[o].wake_guard) wake(o);
-}
-
-// Its own rounds stand for the writes of a server that goes on alone, which raise its rank.
-void Servers::wake(std::uint8_t o) {
-    const std::optional<Instant> split_since = world_.volumes[o].split_since;
-    if (!split_since) return carry_out(o, servers_[o].participant->wake(world_.kernel.now));
-    if (world_.kernel.now >= *split_since + split_lasts) {
-        world_.say("PERSON gives up the server that went on alone");
-        return world_.wipe(o);
+    const std::uint8_t slot = what.target;
+    if (what.kind == Kind::server_call) return deliver(what.payload);
+    if (what.kind == Kind::server_receipt) return answer(what.payload);
+    Machine& machine = machines_[slot];
+    if (what.guard != machine.life) return;
+    if (machine.is_frozen) return world_.kernel.schedule(milliseconds(100), what);
+    if (what.payload == agent_starts) return start_agent(slot);
+    if (what.payload == server_wakes) {
+        if (machine.wake_at > world_.kernel.now) return;
+        machine.wake_at = {};
+        take(slot, server::Woken{});
+        return;
     }
-    for (int round = 0; round < 8 && world_.agents[o]->alive(); ++round)
-        submit(o, unawaited, consensus::Read{}, seconds(1));
+    later(slot, Kind::server_timer, server::seek_period, server_seeks);
+    if (machine.memory != machine.node->others) take(slot, machine.memory);
+    if (machine.node) take(slot, server::SeekIsDue{});
 }
 
-// If another agent could have reached it in time, going on is its own fault, which S5 reports.
-bool Servers::goes_on_alone(std::uint8_t o, const consensus::Proposal& chosen) const {
-    if (!is_from_before_others_joined(chosen, growth_of(newest_))) return false;
-    const Instant since = world_.agents[o]->runs_since();
-    bool is_contradicted = false;
-    for (std::uint8_t other = 0; other < Network::size; ++other) {
-        const auto& stored = world_.volumes[other].acceptor;
-        if (other == o || !world_.desires(other) || !stored || !stored->accepted ||
-            !is_from_before_others_joined(chosen, growth_of(*stored->accepted)))
-            continue;
-        is_contradicted = true;
-        const Agent& agent = *world_.agents[other];
-        if (agent.alive() && !agent.frozen() && agent.runs_since() <= since &&
-            world_.network.linked(o, other) && world_.network.linked_since(o, other) <= since &&
-            world_.network.weather == Network::Weather{} &&
-            world_.cluster.medium(other).slow == Span{})
-            return false;
-    }
-    return is_contradicted;
+// An effect may end the process, so each is carried out only while the process lives.
+std::optional<server::CallAnswer> Servers::take(std::uint8_t slot, const server::Input& input) {
+    Machine& machine = machines_[slot];
+    const std::uint64_t life = machine.life;
+    const Instant now = world_.kernel.now;
+    server::Effects effects = step(*machine.node, input, now);
+    if (effects.must_sync)
+        effects = step(*machine.node, server::Synced{sync(slot) ? "" : "the disk fails"}, now);
+    if (effects.entry) world_.oracles.server_decided(replica_of(slot), *effects.entry);
+    if (effects.entry && world_.watched())
+        for (const std::string& rule : effects.entry->rules)
+            world_.say((slot == copy_slot ? "the copy of server " : "server ") +
+                       std::to_string(int{replica_of(slot)}) + ": " +
+                       std::string(server::row_named(rule)->because) + " (" + rule + ")");
+    follow_rounds(slot);
+    for (server::Sending& sending : effects.sendings)
+        send(slot, std::move(sending));
+    if (const Instant at = machine.node->wake_at; at != std::exchange(machine.wake_at, at))
+        later(slot, Kind::server_timer, std::max(at - now, Span{}), server_wakes);
+
+    for (const server::Command command : effects.commands)
+        if (machine.life == life) carry_out(slot, command);
+    if (machine.life == life) publish(slot);
+    for (consensus::RequestEnded& ended : effects.ended)
+        if (machine.life == life && ended.id != unawaited)
+            world_.agents[slot]->store_answered(std::move(ended));
+    if (machine.life == life && effects.must_load) load(slot);
+    return machine.life == life ? std::move(effects.answer) : std::nullopt;
 }
 
-void Servers::deliver(const Happening& what) {
-    const std::uint8_t o = what.target;
-    MessageInTransit& sent = in_transit_[what.payload];
-    sent.free = true;
-    if (!world_.agents[o]->alive() || !world_.network.linked(sent.from, o)) return;
-    if (world_.volumes[o].split_since) return;  // consensus::Reception::split
-    carry_out(
-        o, servers_[o].participant->receive(Ordinal{sent.from}, sent.message, world_.kernel.now));
+bool Servers::sync(std::uint8_t slot) {
+    if (slot != copy_slot && !world_.agents[slot]->can_sync()) return false;
+    const consensus::Acceptor& acceptor = machines_[slot].node->participant->acceptor();
+    Volume& volume = volume_of(slot);
+    volume.acceptor = acceptor;
+    if (auto list = key_list_of(acceptor)) volume.server->list = std::move(*list);
+    if (slot != copy_slot) world_.oracles.agreement().synced(acceptor);
+    return true;
 }
 
-void Servers::carry_out(std::uint8_t o, consensus::Ready ready) {
-    if (ready.must_sync && !sync(o)) return world_.agents[o]->die();
-    for (const consensus::Envelope& envelope : ready.messages) {
-        if (envelope.to) {
-            send(o, static_cast<std::uint8_t>(envelope.to->value), envelope.message);
-            continue;
-        }
-        if (std::holds_alternative<consensus::Prepare>(envelope.message))
+// The oracles need to know when a round of this server begins, and what it has chosen. A server
+// that is a quorum by itself does both in one step.
+void Servers::follow_rounds(std::uint8_t slot) {
+    Machine& machine = machines_[slot];
+    if (!machine.node->participant) return;
+    const consensus::Participant& participant = *machine.node->participant;
+    const std::uint8_t o = replica_of(slot);
+    const auto note_round = [&](const consensus::Ballot& ballot) {
+        if (ballot.proposer == machine.entropy && std::exchange(machine.round, ballot) != ballot)
             world_.oracles.agreement().round_begins(o);
-        if (const auto* chosen = std::get_if<consensus::Chosen>(&envelope.message))
-            note_chosen(o, chosen->proposal);
-        for (std::uint8_t to = 0; to < Network::size; ++to)
-            if (to != o) send(o, to, envelope.message);
+    };
+    if (slot != copy_slot) note_side(o);
+    if (participant.state() != nullptr) {
+        const consensus::Rank rank = participant.chosen().rank;
+        if (rank.ballot.proposer == machine.entropy &&
+            std::exchange(machine.chosen, rank) != rank) {
+            note_round(rank.ballot);
+            note_chosen(o, participant.chosen());
+        }
     }
-    if (!world_.volumes[o].split_since) show(o);
-    for (consensus::RequestEnded& ended : ready.ended)
-        if (ended.id != unawaited) world_.agents[o]->store_answered(std::move(ended));
-    Server& server = servers_[o];
-    const Instant at = server.participant->wake_at();
-    if (at == std::exchange(server.wake_at, at)) return;
-    Happening wake;
-    wake.kind = Kind::consensus_wake;
-    wake.target = o;
-    wake.guard = ++server.wake_guard;
-    world_.kernel.schedule(at - world_.kernel.now, wake);
+    note_round(participant.acceptor().promised);
 }
 
-void Servers::note_chosen(std::uint8_t o, const consensus::Proposal& chosen) {
-    std::optional<Instant>& split_since = world_.volumes[o].split_since;
-    if (!split_since && goes_on_alone(o, chosen)) {
-        world_.say("replica " + std::to_string(int{o}) + " goes on alone");
-        split_since = world_.kernel.now;
+void Servers::publish(std::uint8_t slot) {
+    Machine& machine = machines_[slot];
+    const server::Node& node = *machine.node;
+    ServerFiles& files = *volume_of(slot).server;
+    const bool has_changed = files.addresses != node.contacts.addresses() ||
+                             files.stands_alone != node.standing.stands_alone ||
+                             files.given_up_by != node.standing.given_up_by;
+    if (has_changed && (slot == copy_slot || world_.agents[slot]->can_sync())) {
+        files.addresses = node.contacts.addresses();
+        files.stands_alone = node.standing.stands_alone;
+        files.given_up_by = node.standing.given_up_by;
+        machine.last_files = files;
     }
-    if (!split_since && world_.oracles.agreement().chosen(o, chosen)) mirror(chosen);
+    if (const consensus::SharedState* state = state_of(node);
+        state != nullptr && machine.published != *state) {
+        const auto before = std::exchange(machine.published, *state);
+        if (!before || !before->record || !state->record ||
+            before->record->epoch != state->record->epoch)
+            machine.epoch_published_at = world_.kernel.now;
+        machine.memory = {};
+        for (const auto& [replica, listed] : state->servers)
+            if (const std::string* address = files.addresses.find(replica);
+                replica != files.self.replica)
+                machine.memory.addresses.push_back(address != nullptr ? *address : "");
+        if (!machine.memory.addresses.empty())
+            machine.memory.growth = growth_of(node.participant->chosen());
+        files.memory = machine.memory;
+        machine.last_files = files;
+        if (slot != copy_slot && before && before->desired != state->desired)
+            world_.agents[slot]->post(DesiredSeen{state->desired});
+        if (slot != copy_slot && before && before->record != state->record)
+            world_.agents[slot]->post(RecordSeen{state->record, {}});
+    }
+    const server::AgentStart start{files.given_up_by};
+    if (machine.published && node.facts.published != start) take(slot, server::Published{start});
 }
 
-bool Servers::sync(std::uint8_t o) {
-    if (!world_.agents[o]->can_sync()) return false;
-    world_.volumes[o].acceptor = of(o).acceptor();
-    world_.oracles.agreement().synced(of(o).acceptor());
-    return true;
-}
-
-// Harsher than TCP: each message is lost, delayed or repeated by itself.
-void Servers::send(std::uint8_t from, std::uint8_t to, const consensus::Message& message) {
-    if (!world_.agents[to]->alive() || !world_.network.linked(from, to)) return;
-    Streams& streams = world_.kernel.streams;
-    const Network::Weather& weather = world_.network.weather;
-    if (streams.chance(from, Purpose::consensus, weather.lost)) return;
-    // The file of an acceptor is replaced with two syncs.
-    const Span most = milliseconds(5) + weather.later + world_.cluster.medium(from).slow * 2;
-    for (int left = streams.chance(from, Purpose::consensus, weather.twice) ? 2 : 1; left > 0;
-         --left) {
-        auto sent = std::ranges::find(in_transit_, true, &MessageInTransit::free);
-        if (sent == in_transit_.end()) sent = in_transit_.emplace(sent);
-        sent->message = message;
-        sent->from = from;
-        sent->free = false;
-        Happening arrives;
-        arrives.kind = Kind::consensus_message;
-        arrives.target = to;
-        arrives.payload = static_cast<std::uint32_t>(sent - in_transit_.begin());
-        world_.kernel.schedule(streams.between(from, Purpose::consensus, milliseconds(1), most),
-                               arrives);
+void Servers::carry_out(std::uint8_t slot, server::Command command) {
+    using enum server::Command;
+    if (slot == copy_slot) {
+        if (command == allow_agent || command == confirm_removal) end_copy();
+        return;
+    }
+    Machine& machine = machines_[slot];
+    Agent& agent = *world_.agents[slot];
+    switch (command) {
+        case allow_agent:
+            machine.agent_is_allowed = true;
+            return later(slot, Kind::server_timer, milliseconds(20), agent_starts);
+        case restart_agent:
+            return agent.leave_etcd();
+        case stop_children:
+            machine.agent_is_allowed = false;
+            if (agent.alive()) return agent.ask_to_stop(machine.urgency);
+            take(slot, server::ChildrenStopped{});
+            return;
+        case confirm_removal:
+            take(slot, server::MachineSeen{server::Directory::marked_as_removed});
+            return;
+        case exit_removed:
+            world_.oracles.agreement().removed(machine.node->facts.self, is_apart(slot));
+            world_.wipe(slot);
+            return forget(slot);
+        case kill_children:
+        case exit_stopped:
+            return agent.die();
+        // No simulated server is reloaded, paused, on a node of kubeadm or without its directory.
+        case hold_agent:
+        case stop_etcd:
+        case kill_etcd:
+        case restart_control_plane:
+        case note_reset:
+        case mark_as_removed:
+        case exit_to_reload:
+        case exit_without_directory:
+            return world_.oracles.report("CORE", "a server gives a command without a cause");
     }
 }
 
-void Servers::show(std::uint8_t o) {
-    const consensus::SharedState* state = of(o).state();
-    std::optional<consensus::SharedState>& shown = servers_[o].shown;
-    if (state == nullptr || shown == *state) return;
-    Agent& agent = *world_.agents[o];
-    if (!shown || shown->desired != state->desired) agent.post(DesiredSeen{state->desired});
-    if (!shown || shown->record != state->record) agent.post(RecordSeen{state->record, {}});
-    shown = *state;
+void Servers::start_agent(std::uint8_t o) {
+    if (!machines_[o].agent_is_allowed || world_.agents[o]->alive()) return;
+    machines_[o].agent_started_at = world_.kernel.now;
+    world_.agents[o]->start();
 }
 
-void Servers::mirror(const consensus::Proposal& chosen) {
-    const consensus::SharedState before = std::exchange(newest_, chosen).state;
-    const consensus::SharedState& state = chosen.state;
-    world_.store.desired = state.desired;
-    world_.store.record = state.record;
-    if (state.lease != before.lease)
-        world_.store.mirror_lease(state.lease.holder, state.lease.fence,
-                                  world_.kernel.now + state.lease.ttl);
-    if (world_.oracles.agreement().went_back()) world_.oracles.record_changed();
-    if (state.record && state.record != before.record) world_.oracles.recorded(*state.record);
+void Servers::agent_started(std::uint8_t o) {
+    world_.agents[o]->post(DesiredSeen{machines_[o].published->desired});
+    world_.agents[o]->post(RecordSeen{machines_[o].published->record, {}});
 }
 
-// Servers have no pause, so 0 stands for the removal of one that is not the highest. A person never
-// removes the last server.
-bool Servers::scale(std::uint32_t replicas) {
-    const auto agent = world_.agent_to_ask(0);
-    const Desired& before = world_.store.desired;
-    if (!agent || (replicas == 0 && before.size() < 2)) return false;
-    Desired desired{replicas, before.policy};
-    if (replicas == 0)
-        desired = consensus::without_replica(
-            before, before.ordinals()[world_.config.seed % (before.size() - 1)]);
-    submit(*agent, unawaited, consensus::SetDesired{desired},
-           world_.config.policy.command_deadline);
-    return true;
-}
-
-// The agent with the highest proposal knows best which acceptors there are.
-bool Servers::give_up() {
-    std::optional<std::uint8_t> best;
-    for (std::uint8_t o = 0; o < Network::size; ++o) {
-        const Agent& agent = *world_.agents[o];
-        if (!agent.alive() || agent.frozen() || of(o).missing().empty()) continue;
-        if (!best || of(*best).acceptor().accepted->rank < of(o).acceptor().accepted->rank)
-            best = o;
+// As process::Keeper does, with a shorter back-off.
+void Servers::agent_ended(std::uint8_t o) {
+    Machine& machine = machines_[o];
+    if (!machine.node) return;
+    if (machine.node->standing.course != server::Course::runs) {
+        take(o, server::ChildrenStopped{});
+        return;
     }
-    if (best)
-        submit(*best, unawaited, consensus::GiveUpAcceptors{of(*best).missing()}, seconds(30));
-    return best.has_value();
-}
-
-bool Servers::is_on_its_volume(const consensus::AcceptorName& name) const {
-    const auto& stored = world_.volumes[name.replica.value].acceptor;
-    return stored && stored->name == name && !world_.volumes[name.replica.value].split_since;
-}
-
-bool Servers::is_acceptor(std::uint8_t o) const {
-    return std::ranges::count(newest_.acceptors, Ordinal{o}, &consensus::AcceptorName::replica) > 0;
-}
-
-bool Servers::reaches_quorum(std::uint8_t o) const {
-    if (world_.volumes[o].split_since) return false;
-    consensus::AcceptorSet reached = newest_.acceptors;
-    std::erase_if(reached, [&](const consensus::AcceptorName& name) {
-        const auto other = static_cast<std::uint8_t>(name.replica.value);
-        const Agent& agent = *world_.agents[other];
-        return !is_on_its_volume(name) || !agent.alive() || agent.frozen() ||
-               !world_.network.linked(o, other);
-    });
-    return consensus::is_majority(reached, newest_.acceptors);
-}
-
-bool Servers::knows_the_newest(std::uint8_t o) const { return servers_[o].shown == newest_.state; }
-
-// A change of the acceptors that was left unfinished needs the new ones as well.
-bool Servers::has_lost_its_quorum() const {
-    consensus::AcceptorSet left;
-    const consensus::Proposal* highest = nullptr;
-    for (std::uint8_t o = 0; o < world_.store.desired.replicas; ++o) {
-        const auto& stored = world_.volumes[o].acceptor;
-        if (!world_.desires(o) || !stored || stored->name.replica != Ordinal{o}) continue;
-        left.push_back(stored->name);
-        if (stored->accepted && (highest == nullptr || highest->rank < stored->accepted->rank))
-            highest = &*stored->accepted;
-    }
-    return highest == nullptr || !consensus::is_quorum(left, *highest);
-}
-
-std::optional<std::uint8_t> Servers::split_off() const {
-    if (world_.has_host()) return std::nullopt;
-    for (const Ordinal replica : world_.store.desired.ordinals()) {
-        const auto& stored = world_.volumes[replica.value].acceptor;
-        if (stored && stored->accepted && stored->accepted->rank < newest_.rank &&
-            is_from_before_others_joined(newest_, growth_of(*stored->accepted)))
-            return static_cast<std::uint8_t>(replica.value);
-    }
-    return std::nullopt;
-}
-
-// L1: in the end the record survives as many failures as etcd does.
-std::string Servers::why_not_steady() const {
-    const std::uint32_t wanted = world_.store.desired.size();
-    const consensus::AcceptorSet& acceptors = newest_.acceptors;
-    if (acceptors.size() != wanted)
-        return std::to_string(acceptors.size()) + " acceptors, " + std::to_string(wanted) +
-               " desired";
-    for (const consensus::AcceptorName& acceptor : acceptors)
-        if (!world_.store.desired.includes(acceptor.replica) || !is_on_its_volume(acceptor))
-            return "an acceptor is on no desired volume";
-    return {};
-}
-
-std::optional<std::string> Servers::parked(std::uint8_t o) const {
-    if (!of(o).acceptor().accepted) return "no agent that answers knows the cluster";
-    if (of(o).missing().empty()) return std::nullopt;
-    std::string text = "the record cannot be written without the acceptors of replicas";
-    for (const Ordinal replica : of(o).missing())
-        text += " " + std::to_string(replica.value);
-    return text;
+    note_voter(o, MemberId{});
+    if (world_.kernel.now - machine.agent_started_at > minutes(1)) machine.agent_failures = 0;
+    const Span pause = agent_backoff_min * (1 << std::min(++machine.agent_failures, 5U));
+    later(o, Kind::server_timer, pause, agent_starts);
 }
 
 }  // namespace quorate::sim

@@ -45,7 +45,8 @@ void World::pod_starts(std::uint8_t o) {
         return restart_container(o);  // the lock is taken
     }
     pod.phase = Pod::Phase::running;
-    if (!owner.starts_unit(o, is_new)) agents[o]->start();
+    if (owner.starts_unit(o, is_new)) return;
+    has_host() ? agents[o]->start() : servers.switch_on(o);
 }
 
 void World::terminate_pod(std::uint8_t o, StopUrgency urgency) {
@@ -59,17 +60,17 @@ void World::terminate_pod(std::uint8_t o, StopUrgency urgency) {
         agents[o]->die();  // an etcd that it left running ends with the pod
         return pod_is_gone(o);
     }
-    stop_agent(o, desires(o) && !host.no_set ? urgency : StopUrgency::now);
     pod.killed_at = kernel.now + config.pod_grace;
+    stop_agent(o, desires(o) && !host.no_set ? urgency : StopUrgency::now);
 }
 
 void World::stop_agent(std::uint8_t o, StopUrgency urgency) {
-    agents[o]->ask_to_stop(urgency);
     Happening kill;
     kill.kind = Kind::pod_kill;
     kill.target = o;
     kill.guard = pods[o].incarnation;
     kernel.schedule(config.pod_grace, kill);
+    has_host() ? agents[o]->ask_to_stop(urgency) : servers.ask_to_stop(o, urgency);
 }
 
 void World::pod_is_gone(std::uint8_t o) {
@@ -93,6 +94,7 @@ void World::crash_agent(std::uint8_t o) {
 }
 
 void World::agent_ended(std::uint8_t o) {
+    if (servers.is_on(o)) return servers.agent_ended(o);
     Pod& pod = pods[o];
     if (std::exchange(pod.shadowed, false)) return;  // the next pod starts by itself
     if (pod.phase == Pod::Phase::terminating) return pod_is_gone(o);
@@ -405,9 +407,9 @@ bool World::disarm_nospace() {
 }
 
 std::optional<std::string> World::parked(std::uint8_t o, const std::string& holding) const {
-    if (!agents[o]->alive()) return std::nullopt;
     if (const auto why = has_host() ? std::nullopt : servers.parked(o))
         if (why->find(holding) != std::string::npos) return why;
+    if (!agents[o]->alive()) return std::nullopt;
     for (const Parked& why : parked_causes(agents[o]->state()))
         if (why.reason.find(holding) != std::string::npos) return why.reason;
     return std::nullopt;

@@ -149,6 +149,7 @@ void World::happen(const Happening& what) {
         case Kind::reconcile:
             kernel.schedule(milliseconds(500), what);
             if (config.adopts) owner.tick();
+            if (!has_host()) servers.tend();
             return reconcile();
         case Kind::client_put:
             if (config.idle_after && kernel.now > Kernel::beginning + *config.idle_after) return;
@@ -163,8 +164,9 @@ void World::happen(const Happening& what) {
             return show(what.target, what.guard);
         case Kind::name_found:
             return name_found(what);
-        case Kind::consensus_message:
-        case Kind::consensus_wake:
+        case Kind::server_call:
+        case Kind::server_receipt:
+        case Kind::server_timer:
             return servers.happen(what);
     }
 }
@@ -210,9 +212,10 @@ std::uint64_t World::await_request(std::uint8_t via, std::uint8_t agent, const C
 
 void World::applied(std::uint8_t ordinal, const LogEntry& entry, bool accepted) {
     kernel.note_deed(mix(entry.term << 8 | ordinal, entry.payload));
-    if (accepted && (entry.kind == EntryKind::promote || entry.kind == EntryKind::remove))
+    const bool counts = accepted && !servers.is_apart(ordinal);
+    if (counts && (entry.kind == EntryKind::promote || entry.kind == EntryKind::remove))
         oracles.reconfigured(ordinal);
-    if (accepted && affects_member_list(entry.kind)) oracles.listed(ordinal);
+    if (counts && affects_member_list(entry.kind)) oracles.listed(ordinal);
     if (entry.uid == 0) return;
     const auto found = requests_.find(entry.uid);
     if (found == requests_.end() || found->second.via != ordinal) return;
@@ -268,14 +271,14 @@ void World::founding(std::uint8_t ordinal, const EtcdData& data) {
 }
 void World::established(std::uint8_t ordinal) {
     if (watched()) say("etcd " + std::to_string(int{ordinal}) + " leads");
-    oracles.established(ordinal);
+    if (!servers.is_apart(ordinal)) oracles.established(ordinal);
 }
 void World::removal_asked(std::uint8_t leader, MemberId target) {
     if (by_hand) return;  // the promises do not cover what a person does
-    oracles.removal_asked(leader, target);
+    if (!servers.is_apart(leader)) oracles.removal_asked(leader, target);
 }
 void World::promotion_asked(std::uint8_t leader, MemberId target) {
-    oracles.promotion_asked(leader, target);
+    if (!servers.is_apart(leader)) oracles.promotion_asked(leader, target);
 }
 
 void World::store_changed() {
