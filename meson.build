@@ -2,10 +2,16 @@ project('quorate', 'cpp',
   version: '0.1.0',
   license: 'Apache-2.0',
   meson_version: '>= 1.0',
-  default_options: ['cpp_std=c++20', 'warning_level=3', 'buildtype=debugoptimized', 'werror=true'])
+  default_options: ['warning_level=3', 'buildtype=debugoptimized', 'werror=true'])
 
 compiler = meson.get_compiler('cpp')
 gcc = compiler.get_id() == 'gcc'
+# tools/arm64 uses Debian's cross compiler, which is older.
+if gcc and compiler.version().version_compare('< 16') and not meson.is_cross_build()
+  error('Quorate needs GCC 16 or newer, and c++ is GCC @0@; see docs/development/building.md'.format(compiler.version()))
+endif
+# The option cpp_std of Debian 12's Meson ends at C++20.
+add_project_arguments('-std=c++23', language: 'cpp')
 add_project_arguments(compiler.get_supported_arguments(
   '-Wconversion', '-Wshadow', '-Wswitch-enum', '-Wnon-virtual-dtor', '-Wold-style-cast'), language: 'cpp')
 add_project_arguments(get_option('debug') ? ['-g1'] : [], language: 'cpp')
@@ -62,7 +68,8 @@ foreach name, unnamed : {'protobuf': [], 'grpc++': [], 'rocksdb': ['snappy', 'lz
   linked += {name: declare_dependency(dependencies: parts)}
 endforeach
 protobuf = linked['protobuf']
-grpcpp = linked['grpc++']
+# Debian's Abseil includes <ciso646>, which libstdc++ answers with a #warning.
+grpcpp = declare_dependency(dependencies: linked['grpc++'], compile_args: '-Wno-cpp')
 rocksdb = linked['rocksdb']
 yaml = linked['yaml-cpp']
 sqlite = compiler.find_library('sqlite3', static: archives)

@@ -35,3 +35,15 @@ libraries_of() {
     list=$("${emulator[@]}" "$(loader_of "$1")" --list "$1" 2>&1) || die "$list"
     awk -v root="$sysroot" '$2 == "=>" && $1 !~ /ld-linux/ { print root $3 }' <<<"$list"
 }
+
+# install_libraries DIR LIBRARY...: those of a GCC that is not Debian's have 20 MB of debug information.
+install_libraries() {
+    local library
+    for library in "${@:2}"; do
+        case ${library##*/} in
+            libstdc++.* | libgcc_s.*) "$triplet-strip" -o "$1/${library##*/}" "$library" ;;
+            *) cp "$library" "$1" ;;
+        esac
+        chmod 644 "$1/${library##*/}"
+    done
+}

@@ -2,7 +2,7 @@
 # common.bash: where such programs are kept, a Go toolchain that can build them, and what a log says
 # went wrong.
 
-modules_need_go=26
+modules_need_go=27
 
 is_new_enough() {
     local version

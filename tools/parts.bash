@@ -54,7 +54,7 @@ step_tidy() {
 step_unoptimized() { with_plain_lives compare_lives "$root/build-O0" -Doptimization=0; }
 
 step_clang() { with_plain_lives compare_lives_of_clang; }
-compare_lives_of_clang() { CXX='ccache clang++-14' compare_lives "$root/build-clang"; }
+compare_lives_of_clang() { CXX='ccache clang++-22' compare_lives "$root/build-clang"; }
 
 step_sanitized_units() { sanitize unit scenario; }
 

@@ -158,7 +158,7 @@ Backup::Reading Backup::read(const BackupSpec& spec, const Request& request) {
 }
 
 Result<std::optional<BackupSettings>> Backup::settings_in(const Reading& reading) {
-    if (!reading.settings) return tl::unexpected(reading.settings.error());
+    if (!reading.settings) return std::unexpected(reading.settings.error());
     if (!*reading.settings) return std::nullopt;
     return parsed_settings_.of(**reading.settings, [&](const std::string& text) {
         return parse_backup_settings(text, spec_.settings);

@@ -105,7 +105,7 @@ void Certificates::check() {
             if (validity) {
                 found[name] = *validity;
             } else if (renewed) {
-                renewed = tl::unexpected(validity.error());
+                renewed = std::unexpected(validity.error());
             }
         }
         return std::function<void()>(

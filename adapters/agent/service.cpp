@@ -145,7 +145,7 @@ struct Service::Shared {
 
     Result<RecoveryOffer> plan() {
         const std::lock_guard guard(mutex);
-        if (auto may = may_recover(); !may) return tl::unexpected(may.error());
+        if (auto may = may_recover(); !may) return std::unexpected(may.error());
         const auto made = recovery_plan(state);
         if (!made)
             return failure_of(

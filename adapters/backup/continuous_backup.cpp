@@ -196,7 +196,7 @@ Result<std::filesystem::path> ContinuousBackup::room_for(std::uint64_t bytes) co
     if (room) return own;
     if (!error && !options_.local && !on_one_mount(own, temporary) && check_room(temporary, bytes))
         return temporary;
-    return tl::unexpected(room.error());
+    return std::unexpected(room.error());
 }
 
 BackupOutcome ContinuousBackup::connect() {
@@ -434,7 +434,7 @@ Result<NewSnapshot> ContinuousBackup::snapshot_of_member(const Source& source,
     const Bytes room = options_.local ? local_room(QUORATE_TRY(options_.local->disk())) : Bytes{};
     if (unfit_ && status.db_size_in_use.value >= unfit_->database.value / 10 * 9 &&
         room.value <= unfit_->room.value / 10 * 11)
-        return tl::unexpected(unfit_->why);
+        return std::unexpected(unfit_->why);
     const auto workplace = QUORATE_TRY(room_for(status.db_size.value));
     auto taken = backup::take_snapshot(client, source.member.origin, *store_, workplace,
                                        source.protection, differs_at, source.member.data);

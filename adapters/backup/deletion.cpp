@@ -169,7 +169,7 @@ Result<std::optional<Point>> point_before_last_run(const KeySelection& wanted,
     const DeletionRun& run = search.runs.front();
     const bool is_namespace = search.roots.split(wanted.name).path.starts_with("namespaces/");
     if (run.opaque_keys > 0 && !run.is_in_gap && is_namespace)
-        return tl::unexpected(opaque_namespace(wanted.name, search));
+        return std::unexpected(opaque_namespace(wanted.name, search));
     Point point = search.point(run.before);
     // The earlier deletions of one key are other events, and not worth a note.
     point.note =

@@ -78,7 +78,7 @@ Result<void> endorse(store::ObjectStore& store, const Listed& listed, const std:
             if (sha256)
                 json["pieces"][piece.object] = *sha256;
             else if (sha256.error().kind != FailureKind::refused)
-                return tl::unexpected(sha256.error());
+                return std::unexpected(sha256.error());
         }
         const Give give = [&](const store::Sink& to) { return to(json_line(json)); };
         QUORATE_TRY(put_packed(store, endorsement_object(snapshot, key.public_key), {}, give, key));
@@ -103,7 +103,7 @@ Result<void> apply_endorsements(store::ObjectStore& store, const std::vector<std
         auto endorsement = read_endorsement(store, snapshot, *key);
         if (!endorsement) {
             if (endorsement.error().kind != FailureKind::refused)
-                return tl::unexpected(endorsement.error());
+                return std::unexpected(endorsement.error());
             listed.damaged.push_back(endorsement.error());
             continue;
         }

@@ -144,7 +144,7 @@ Result<void> read_packed(store::ObjectStore& store, const Packed& packed,
     };
     const auto explained = [&](const Failure& failure) {
         if (failure.what.find("no identity matched") == std::string::npos)
-            return tl::unexpected(failure);
+            return std::unexpected(failure);
         return failure_of(FailureCause::needs_key,
                           "was not encrypted to the key in " + private_key.string() +
                               "; give another file with --identity",

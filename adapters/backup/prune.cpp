@@ -107,7 +107,7 @@ Result<void> tidy_after(const Manifest& taken, store::ObjectStore& store,
                         const std::optional<Retention>& keep, const Warn& warn) {
     const auto listed = list_snapshots(store, trusted_signers({}, {.signer = taken.signer}));
     // Credentials that may only write are enough for a snapshot.
-    if (!listed) return keep ? Result<void>(tl::unexpected(listed.error())) : Result<void>();
+    if (!listed) return keep ? Result<void>(std::unexpected(listed.error())) : Result<void>();
     const auto own = std::ranges::find(listed->snapshots, taken.name, &Manifest::name);
     if (own == listed->snapshots.end())
         return unavailable("was written, but the store does not list it; nothing was deleted",

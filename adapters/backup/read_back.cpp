@@ -58,8 +58,8 @@ Result<VerifiedBackup> read_back(store::ObjectStore& store, const ReadBackReques
     for (const Failure& damage : listed.damaged)
         if (!request.before.snapshot.empty() && damage.where.starts_with(request.before.snapshot) &&
             found.revision < request.before.revision)
-            return tl::unexpected(damage);
-    if (best == nullptr && !listed.damaged.empty()) return tl::unexpected(listed.damaged.back());
+            return std::unexpected(damage);
+    if (best == nullptr && !listed.damaged.empty()) return std::unexpected(listed.damaged.back());
     if (best == nullptr) return found;
     const bool is_known = found.snapshot == request.before.snapshot;
     if (has_piece_after(found.revision, listed.objects, *best) ||
@@ -103,7 +103,7 @@ Result<VerifiedBackup> verified_backup_in(const std::string& output) {
     const nlohmann::json answer = parse_json(line);
     if (!answer.is_object()) return unavailable("has not answered: " + line, "the reader");
     if (answer.contains("verified")) return decoded<VerifiedBackup>(answer["verified"]);
-    return tl::unexpected(
+    return std::unexpected(
         Failure{decoded<FailureKind>(field(answer, "/kind")), text_field(answer, "/failure"), ""});
 }
 

@@ -164,7 +164,7 @@ Result<std::vector<StoredBackup>> survey(store::ObjectStore& store, const Origin
                                          const Protection& protection) {
     auto listed = list_snapshots(store);
     if (!listed && listed.error().kind != FailureKind::refused)
-        return tl::unexpected(listed.error());
+        return std::unexpected(listed.error());
     if (!listed) return std::vector<StoredBackup>();
     if (protection.recipients.empty() && !protection.may_be_plain &&
         std::ranges::any_of(listed->snapshots, &Manifest::encrypted))
@@ -254,7 +254,7 @@ Result<NewSnapshot> put_snapshot(const fs::path& db, etcd::Client* member, Manif
     if (written) written = put_small(store, manifest_object(manifest.name), to_json(manifest));
     if (!written) {
         remove_unfinished(store, manifest);
-        return tl::unexpected(written.error());
+        return std::unexpected(written.error());
     }
     return NewSnapshot{std::move(manifest), std::move(log)};
 }
@@ -293,7 +293,7 @@ Result<NewSnapshot> take_snapshot(etcd::Client& member, const Origin& origin,
     const Scratch raw(scratch_path(workplace, "raw"));
     const auto saved = member.snapshot(raw.path(), transfer_deadline);
     if (!std::holds_alternative<Bytes>(saved))
-        return tl::unexpected(failure_of(saved, origin.member));
+        return std::unexpected(failure_of(saved, origin.member));
     auto taken = put_snapshot(raw.path(), &member, std::move(manifest), store, protection, before,
                               differs_at, data);
     empty_gradually(raw.path());
@@ -372,14 +372,15 @@ Result<Listed> list_snapshots(store::ObjectStore& store, const std::vector<std::
         if (!name.ends_with(manifest_suffix) || name.size() < 9 || name[8] != 'T') continue;
         const auto text = read_small(store, name);
         // A manifest that cannot be read now may be the newest, so no list is given without it.
-        if (!text && text.error().kind != FailureKind::refused) return tl::unexpected(text.error());
-        auto manifest = text ? parse_manifest(*text, name) : tl::unexpected(text.error());
+        if (!text && text.error().kind != FailureKind::refused)
+            return std::unexpected(text.error());
+        auto manifest = text ? parse_manifest(*text, name) : std::unexpected(text.error());
         if (manifest && manifest_object(manifest->name) != name)
             manifest =
                 refused("is a copy of " + manifest_object(manifest->name) + "; ignored", name);
         if (manifest)
             if (auto there = check_data(*manifest, listed.objects); !there)
-                manifest = tl::unexpected(there.error());
+                manifest = std::unexpected(there.error());
         if (manifest)
             listed.snapshots.push_back(std::move(*manifest));
         else

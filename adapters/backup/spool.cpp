@@ -50,7 +50,7 @@ Result<void> ignore(std::string_view) { return {}; }
 Result<bool> has(store::ObjectStore& store, const std::string& name) {
     const auto read = store.read(name, ignore);
     if (read) return true;
-    if (read.error().kind != FailureKind::refused) return tl::unexpected(read.error());
+    if (read.error().kind != FailureKind::refused) return std::unexpected(read.error());
     const auto all = QUORATE_TRY(store.objects());
     return std::any_of(all.begin(), all.end(), [&](const auto& one) { return one.name == name; });
 }
@@ -61,7 +61,7 @@ Result<std::uint64_t> copy(store::ObjectStore& from, const std::string& name,
     if (!upload) {
         const auto there = has(to, name);  // perhaps only an earlier answer was lost
         if (there && *there) return 0;
-        return tl::unexpected(upload.error());
+        return std::unexpected(upload.error());
     }
     std::uint64_t size = 0;
     auto copied = from.read(name, [&](std::string_view bytes) {
@@ -69,7 +69,7 @@ Result<std::uint64_t> copy(store::ObjectStore& from, const std::string& name,
         return (*upload)->write(bytes);
     });
     if (copied) copied = (*upload)->finish();
-    if (!copied) return tl::unexpected(copied.error());
+    if (!copied) return std::unexpected(copied.error());
     return size;
 }
 
@@ -145,7 +145,7 @@ Result<Comparison> compare_with_store(store::ObjectStore& files, const Piece& pi
             if (piece.encrypted) return Comparison{.may_mix = true};
             const auto theirs = records_in(store, other);
             if (!theirs && theirs.error().kind != FailureKind::refused)
-                return tl::unexpected(theirs.error());
+                return std::unexpected(theirs.error());
             if (!theirs && snapshot == base) return Comparison{.may_mix = true};
             const auto own = records_in(files, piece);
             if (!theirs || !own) continue;
@@ -234,7 +234,7 @@ std::uint64_t Spool::size() const { return allocated_below(pieces_).value_or(0);
 Result<Spool::Sent> Spool::send(store::ObjectStore& to, const std::string& snapshot,
                                 bool compares) const {
     const auto files = store::open_store(pieces_);
-    Pieces all = files ? (*files)->objects().map(pieces_among).value_or(Pieces()) : Pieces();
+    Pieces all = files ? (*files)->objects().transform(pieces_among).value_or(Pieces()) : Pieces();
     if (!snapshot.empty()) all[snapshot];  // also without pieces
     Sent sent;
     for (const auto& [base, pieces] : all) {
@@ -259,7 +259,7 @@ Result<Spool::Sent> Spool::send(store::ObjectStore& to, const std::string& snaps
             // Credentials may allow a backup to write only.
             const auto objects = to.objects();
             if (!objects && objects.error().kind != FailureKind::refused)
-                return tl::unexpected(objects.error());
+                return std::unexpected(objects.error());
             if (objects) stored = pieces_among(*objects);
             differs = has_file_of(set_aside_, base);
         }

@@ -218,7 +218,7 @@ Result<FoundState> find_deletion(store::ObjectStore& store, const Listed& listed
         stretches.push_back(point_of(listed, one));
     const auto before =
         QUORATE_TRY(before_deletion(store, stretches, moment, private_key, workplace));
-    if (!before) return tl::unexpected(no_deletion(moment, newest));
+    if (!before) return std::unexpected(no_deletion(moment, newest));
     // A later snapshot of the same timeline may have this revision too, and newer users.
     const std::size_t age = std::ranges::find(past, before->snapshot.name, [&](const auto& one) {
                                 return backups[one.backup].snapshot;
@@ -426,7 +426,7 @@ Result<std::string> fetch_point(store::ObjectStore& store, const Point& point, c
             digest.add(change);
         };
         if (auto read = read_piece(store, piece, private_key, add, leases); !read || !room)
-            return tl::unexpected(room ? read.error() : room.error());
+            return std::unexpected(room ? read.error() : room.error());
     }
     if (auto merged = merge.finish(leases); !merged)
         return failure_of(merged.error().cause, merged.error().what, point.snapshot.name);

@@ -66,7 +66,7 @@ Result<HistoryPosition> difference_at_start(const std::filesystem::path& spool,
     const auto listed = list_snapshots(store);
     // A key that may only write is enough for a backup.
     if (!listed && listed.error().kind == FailureKind::refused) return HistoryPosition{};
-    if (!listed) return tl::unexpected(listed.error());
+    if (!listed) return std::unexpected(listed.error());
     const std::vector<StoredBackup> stored = stored_backups(*listed);
     for (const UncheckedStart& start : starts)
         if (start.timeline == cluster.timeline && was_behind_backup(stored, cluster, start.seen))

@@ -45,10 +45,10 @@ std::optional<std::array<std::uint64_t, 3>> mount_of(const fs::path& path) {
     return std::array<std::uint64_t, 3>{facts.stx_dev_major, facts.stx_dev_minor, mount};
 }
 
-tl::unexpected<Failure> no_space(const std::string& on, const fs::path& path) {
+std::unexpected<Failure> no_space(const std::string& on, const fs::path& path) {
     return failure_of(
         FailureCause::full_disk,
-        unavailable("no space left on " + on + "; free up space on that disk", path).value());
+        unavailable("no space left on " + on + "; free up space on that disk", path).error());
 }
 
 // The mount point of the disk that the path is on or would be on.
@@ -78,7 +78,7 @@ Result<void> replace_by_new_file(const fs::path& path, std::string_view bytes) {
 
 }  // namespace
 
-tl::unexpected<Failure> failed(std::string_view doing, int error, const fs::path& path) {
+std::unexpected<Failure> failed(std::string_view doing, int error, const fs::path& path) {
     if (error == ENOSPC) return no_space(disk_of(path), path);
     std::string what = "cannot " + std::string(doing) + ": " +
                        std::error_code(error, std::generic_category()).message();

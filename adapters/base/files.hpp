@@ -21,8 +21,8 @@ namespace quorate {
 
 // "cannot <doing>: <text of errno>", with the kind that matches the errno. A full disk is named by
 // its mount point, as `df` does.
-tl::unexpected<Failure> failed(std::string_view doing, int error,
-                               const std::filesystem::path& path);
+std::unexpected<Failure> failed(std::string_view doing, int error,
+                                const std::filesystem::path& path);
 
 // Unavailable: the disk of this path, which need not exist yet, has less room than that.
 Result<void> check_room(const std::filesystem::path& path, std::uint64_t bytes);

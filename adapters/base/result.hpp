@@ -3,8 +3,8 @@
 // the library.
 #pragma once
 
+#include <expected>
 #include <string>
-#include <tl/expected.hpp>
 #include <type_traits>
 #include <utility>
 
@@ -42,33 +42,33 @@ struct Failure {
     FailureCause cause = FailureCause::other;
 };
 
-// tl::expected is not [[nodiscard]]; a dropped error would be silent.
+// A dropped error would be silent, and not every std::expected is [[nodiscard]].
 template <class T>
-class [[nodiscard]] Result : public tl::expected<T, Failure> {
+class [[nodiscard]] Result : public std::expected<T, Failure> {
   public:
-    using tl::expected<T, Failure>::expected;
+    using std::expected<T, Failure>::expected;
 };
 
-inline tl::unexpected<Failure> refused(std::string what, std::string where) {
-    return tl::unexpected<Failure>(
+inline std::unexpected<Failure> refused(std::string what, std::string where) {
+    return std::unexpected<Failure>(
         Failure{FailureKind::refused, std::move(what), std::move(where)});
 }
-inline tl::unexpected<Failure> unavailable(std::string what, std::string where) {
-    return tl::unexpected<Failure>(
+inline std::unexpected<Failure> unavailable(std::string what, std::string where) {
+    return std::unexpected<Failure>(
         Failure{FailureKind::unavailable, std::move(what), std::move(where)});
 }
-inline tl::unexpected<Failure> unknown(std::string what, std::string where) {
-    return tl::unexpected<Failure>(
+inline std::unexpected<Failure> unknown(std::string what, std::string where) {
+    return std::unexpected<Failure>(
         Failure{FailureKind::unknown, std::move(what), std::move(where)});
 }
 
 // A failure with this cause. The kind of a new one is `refused`.
-inline tl::unexpected<Failure> failure_of(FailureCause cause, Failure failure) {
+inline std::unexpected<Failure> failure_of(FailureCause cause, Failure failure) {
     failure.cause = cause;
-    return tl::unexpected<Failure>(std::move(failure));
+    return std::unexpected<Failure>(std::move(failure));
 }
-inline tl::unexpected<Failure> failure_of(FailureCause cause, std::string what,
-                                          std::string where = "") {
+inline std::unexpected<Failure> failure_of(FailureCause cause, std::string what,
+                                           std::string where = "") {
     return failure_of(cause, Failure{FailureKind::refused, std::move(what), std::move(where)});
 }
 
@@ -81,7 +81,7 @@ Result<T> with_cause(FailureCause cause, Result<T> result) {
 
 // For QUORATE_TRY.
 template <class T>
-T value_of_success(tl::expected<T, Failure>&& result) {
+T value_of_success(std::expected<T, Failure>&& result) {
     if constexpr (!std::is_void_v<T>) return std::move(*result);
 }
 
@@ -91,9 +91,9 @@ T value_of_success(tl::expected<T, Failure>&& result) {
 //
 //     const std::string text = QUORATE_TRY(read_text(file));
 //     QUORATE_TRY(make_directory(folder));
-#define QUORATE_TRY(...)                                                  \
-    __extension__({                                                       \
-        auto quorate_tried = (__VA_ARGS__);                               \
-        if (!quorate_tried) return tl::unexpected(quorate_tried.error()); \
-        ::quorate::value_of_success(std::move(quorate_tried));            \
+#define QUORATE_TRY(...)                                                   \
+    __extension__({                                                        \
+        auto quorate_tried = (__VA_ARGS__);                                \
+        if (!quorate_tried) return std::unexpected(quorate_tried.error()); \
+        ::quorate::value_of_success(std::move(quorate_tried));             \
     })

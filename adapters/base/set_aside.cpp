@@ -78,7 +78,7 @@ Result<fs::path> move_content(const WorkDirectory& directory, std::vector<std::s
         if (!moved && !any_moved) {
             std::error_code ignored;
             fs::remove(*to, ignored);
-            return tl::unexpected(moved.error());
+            return std::unexpected(moved.error());
         }
         if (!moved)
             return unknown("some files were not moved: " + moved.error().what, moved.error().where);

@@ -55,7 +55,7 @@ std::string read_to_end(int descriptor, Span patience, const std::stop_token& st
 
 }  // namespace
 
-tl::expected<pid_t, std::error_code> spawn(Spawning how) {
+std::expected<pid_t, std::error_code> spawn(Spawning how) {
     if (how.inherits_variables) add_inherited(how.variables);
     posix_spawn_file_actions_t actions;
     ::posix_spawn_file_actions_init(&actions);
@@ -68,15 +68,15 @@ tl::expected<pid_t, std::error_code> spawn(Spawning how) {
         ::posix_spawnp(&pid, how.command.front().c_str(), &actions, nullptr,
                        null_terminated(how.command).data(), null_terminated(how.variables).data());
     ::posix_spawn_file_actions_destroy(&actions);
-    if (error != 0) return tl::unexpected(std::error_code(error, std::generic_category()));
+    if (error != 0) return std::unexpected(std::error_code(error, std::generic_category()));
     return pid;
 }
 
-tl::expected<std::string, std::error_code> output_of(Spawning how, Span patience,
-                                                     std::stop_token stop) {
+std::expected<std::string, std::error_code> output_of(Spawning how, Span patience,
+                                                      std::stop_token stop) {
     int ends[2];
     if (::pipe2(ends, O_CLOEXEC) != 0)
-        return tl::unexpected(std::error_code(errno, std::generic_category()));
+        return std::unexpected(std::error_code(errno, std::generic_category()));
     const FileDescriptor from(ends[0]);
     FileDescriptor to(ends[1]);
     const FileDescriptor nothing(::open("/dev/null", O_RDONLY | O_CLOEXEC));
@@ -84,7 +84,7 @@ tl::expected<std::string, std::error_code> output_of(Spawning how, Span patience
     how.output = how.errors = to.get();
     const auto pid = spawn(std::move(how));
     to.reset();
-    if (!pid) return tl::unexpected(pid.error());
+    if (!pid) return std::unexpected(pid.error());
     std::string output = read_to_end(from.get(), patience, stop);
     ::kill(*pid, SIGKILL);  // its output is no longer needed
     while (::waitpid(*pid, nullptr, 0) < 0 && errno == EINTR) {

@@ -6,10 +6,10 @@
 
 #include <sys/types.h>
 
+#include <expected>
 #include <stop_token>
 #include <string>
 #include <system_error>
-#include <tl/expected.hpp>
 #include <vector>
 
 #include "core/base/instant.hpp"
@@ -29,11 +29,11 @@ struct Spawning {
 
 // The caller must wait for the process. The error is the system's, since only the caller knows what
 // a person can do about it.
-[[nodiscard]] tl::expected<pid_t, std::error_code> spawn(Spawning how);
+[[nodiscard]] std::expected<pid_t, std::error_code> spawn(Spawning how);
 
 // Runs the program without input, and returns what it printed on both streams. Empty: it printed
 // more than 64 KiB, or was killed after `patience` or at `stop`.
-[[nodiscard]] tl::expected<std::string, std::error_code> output_of(Spawning how, Span patience,
-                                                                   std::stop_token stop = {});
+[[nodiscard]] std::expected<std::string, std::error_code> output_of(Spawning how, Span patience,
+                                                                    std::stop_token stop = {});
 
 }  // namespace quorate

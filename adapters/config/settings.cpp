@@ -80,8 +80,8 @@ constexpr Key keys[] = {
 };
 // clang-format on
 
-tl::unexpected<Failure> bad_value(std::string_view key, const std::string& value,
-                                  const std::string& wanted) {
+std::unexpected<Failure> bad_value(std::string_view key, const std::string& value,
+                                   const std::string& wanted) {
     return refused(std::string(key) + ": \"" + value + "\" is not " + wanted, std::string(key));
 }
 

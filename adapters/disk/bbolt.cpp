@@ -85,7 +85,7 @@ Result<std::optional<Meta>> read_second_meta(const File& file, std::optional<Met
 // Of the valid meta pages, the one with the higher transaction id counts (bbolt db.meta).
 Result<Meta> read_metas(const File& file) {
     auto first = read_meta(file, 0);
-    if (!first) return tl::unexpected(first.error());
+    if (!first) return std::unexpected(first.error());
     if (*first && !plausible((*first)->page_size)) first = std::optional<Meta>();
     auto second = QUORATE_TRY(read_second_meta(file, *first));
     if (!*first && !second) {
@@ -401,7 +401,7 @@ class Walk {
         return walk_leaf(id, page, bucket, depth + 1);
     }
 
-    tl::unexpected<Failure> damaged(std::uint64_t id, std::string_view how) const {
+    std::unexpected<Failure> damaged(std::uint64_t id, std::string_view how) const {
         return refused("the db is damaged: page " + std::to_string(id) + " " + std::string(how),
                        file_.path().string());
     }

@@ -54,7 +54,7 @@ void mark_unreadable(DiskReport& report, std::string fault) {
 template <class T>
 Result<bool> readable(const Result<T>& read, DiskReport& report) {
     if (read) return true;
-    if (read.error().kind != FailureKind::refused) return tl::unexpected(read.error());
+    if (read.error().kind != FailureKind::refused) return std::unexpected(read.error());
     mark_unreadable(report, read.error().what + " (" + read.error().where + ")");
     return false;
 }
@@ -283,7 +283,7 @@ Result<void> measure_space(const fs::path& data_directory, DiskReport& report) {
 
 Result<void> take_identity(const Volume& volume, DiskReport& report) {
     const auto text = read_file(volume.root / "identity", identity_size_max);
-    if (!text && text.error().kind != FailureKind::refused) return tl::unexpected(text.error());
+    if (!text && text.error().kind != FailureKind::refused) return std::unexpected(text.error());
     if (text && !*text) return {};
     if (text) report.identity = parse_identity(**text);
     report.identity_unreadable = !report.identity.has_value();
@@ -307,14 +307,14 @@ Result<DiskReport> examine_volume(const Volume& volume) {
     const fs::path data_directory = volume.root / "etcd";
     DiskReport report;
     if (auto there = refuse_broken_link(data_directory); !there) {
-        return tl::unexpected(there.error());
+        return std::unexpected(there.error());
     }
     QUORATE_TRY(take_identity(volume, report));
     if (auto measured = measure_space(data_directory, report); !measured) {
-        return tl::unexpected(measured.error());
+        return std::unexpected(measured.error());
     }
     if (auto examined = examine_etcd(data_directory, report); !examined) {
-        return tl::unexpected(examined.error());
+        return std::unexpected(examined.error());
     }
     return report;
 }
@@ -334,7 +334,7 @@ Result<bool> db_in_use(const fs::path& data_directory) {
     if (!present(path)) return false;
     auto db = File::open(path);
     if (!db && db.error().kind == FailureKind::refused) return false;  // no file, so no lock
-    if (!db) return tl::unexpected(db.error());
+    if (!db) return std::unexpected(db.error());
     // Shared, and held for a moment only: if etcd starts just now, bbolt tries again after 50 ms.
     const int descriptor = db->descriptor();
     const bool held = ::flock(descriptor, LOCK_SH | LOCK_NB) != 0;

@@ -125,7 +125,7 @@ Result<MemberLog> read_member_log(const MemberFiles& files) {
             v2_requests[index] = std::move(v2);
         }
     });
-    if (!wal && wal.error().kind != FailureKind::refused) return tl::unexpected(wal.error());
+    if (!wal && wal.error().kind != FailureKind::refused) return std::unexpected(wal.error());
     if (!wal) {
         log.fault = "cannot be read (" + wal.error().what + ")";
         return log;

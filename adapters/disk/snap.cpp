@@ -77,7 +77,7 @@ Result<UsableSnap> newest_usable_snap(const fs::path& directory,
         if (fs::path(*name).extension() != ".snap") continue;
         auto bytes = read_file(directory / *name, snap_size_max);
         if (!bytes && bytes.error().kind != FailureKind::refused) {
-            return tl::unexpected(bytes.error());
+            return std::unexpected(bytes.error());
         }
         if (!bytes || !*bytes) continue;
         auto snap = parse_snap_file(**bytes);

@@ -74,7 +74,7 @@ Result<void> stamp_identity(const Volume& volume, const VolumeIdentity& identity
 // nullopt when it is missing or damaged.
 Result<std::optional<VolumeIdentity>> identity_in(const fs::path& folder) {
     const auto text = read_file(folder / "identity", identity_size_max);
-    if (!text && text.error().kind != FailureKind::refused) return tl::unexpected(text.error());
+    if (!text && text.error().kind != FailureKind::refused) return std::unexpected(text.error());
     return text && *text ? parse_identity(**text) : std::optional<VolumeIdentity>();
 }
 

@@ -425,7 +425,7 @@ Result<WalFacts> read_wal(const fs::path& directory, const SeeEntry& see) {
     auto names = QUORATE_TRY(wal_segments(directory));
     if (names.empty()) return refused("there is no WAL", directory.string());
     if (auto whole = check_sequence(names, directory); !whole) {
-        return tl::unexpected(whole.error());
+        return std::unexpected(whole.error());
     }
     Folder folder;
     folder.show(see);
@@ -434,7 +434,7 @@ Result<WalFacts> read_wal(const fs::path& directory, const SeeEntry& see) {
         const SegmentPosition position =
             name == names.back() ? SegmentPosition::last_segment : SegmentPosition::before_the_last;
         if (auto added = add_segment(segment, position, folder); !added) {
-            return tl::unexpected(added.error());
+            return std::unexpected(added.error());
         }
         folder.end(name, segment.offset());
     }

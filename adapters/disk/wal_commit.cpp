@@ -85,7 +85,7 @@ Result<LogIndex> commit_requests(const fs::path& directory,
 
 Result<void> commit_whole_log(const fs::path& directory) {
     const auto last = commit_requests(directory, {});
-    return last ? Result<void>() : tl::unexpected(last.error());
+    return last ? Result<void>() : std::unexpected(last.error());
 }
 
 }  // namespace quorate::disk

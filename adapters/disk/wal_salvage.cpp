@@ -189,12 +189,12 @@ Result<SalvagedLog> salvage_log(const fs::path& directory, LogIndex after) {
     return guarded(directory, [&]() -> Result<SalvagedLog> {
         const auto names = wal_segments(directory);
         if (!names && names.error().kind != FailureKind::refused)
-            return tl::unexpected(names.error());
+            return std::unexpected(names.error());
         LogSalvager salvager(after);
         for (const std::string& name : names.value_or(std::vector<std::string>())) {
             const auto file = File::open(directory / name);
             if (!file && file.error().kind != FailureKind::refused)
-                return tl::unexpected(file.error());
+                return std::unexpected(file.error());
             if (file) scan_segment(readable_bytes(*file), salvager);
         }
         return std::move(salvager).finish();

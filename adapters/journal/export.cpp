@@ -182,7 +182,7 @@ class Exported final : public Source {
         return rest.substr(0, wire::frame_size(rest).value_or(rest.size()));
     }
 
-    tl::unexpected<Failure> faulty(std::string_view what, const wire::FrameError& error) const {
+    std::unexpected<Failure> faulty(std::string_view what, const wire::FrameError& error) const {
         return refused(std::string(what) + " at byte " + std::to_string(at_) +
                            " after the header: " + error.what,
                        where_);
@@ -258,7 +258,7 @@ Result<std::unique_ptr<Source>> open_exported(const fs::path& file) {
                        file.string());
     auto exported = std::make_unique<Exported>(file.string(), *header);
     auto loaded = exported->load(rest_of(in));
-    if (!loaded) return tl::unexpected<Failure>(loaded.error());
+    if (!loaded) return std::unexpected<Failure>(loaded.error());
     return exported;
 }
 

@@ -246,7 +246,7 @@ void remove_oldest_set_aside(const WorkDirectory& journal) {
         static_cast<void>(delete_kept((*kept)[i].path).has_value());
 }
 
-tl::unexpected<Failure> cannot_open(const Status& status, const fs::path& path) {
+std::unexpected<Failure> cannot_open(const Status& status, const fs::path& path) {
     if (is_in_use(status))
         return refused("the journal is in use by a running process (" + status.ToString() +
                            "); stop that process first",
@@ -348,7 +348,7 @@ Result<std::unique_ptr<Journal>> claim_journal(std::unique_ptr<Store> store, Opt
     Result<void> ready;
     if (verdict.condition == Condition::fresh) ready = write_identity(*store, options.owner);
     if (verdict.cut) ready = cut_tail(*store, *verdict.cut);
-    if (!ready) return tl::unexpected<Failure>(ready.error());
+    if (!ready) return std::unexpected<Failure>(ready.error());
     merge_small_tables(*store, verdict.extent.content);
     return std::make_unique<Journal>(std::move(store), std::move(options), verdict.extent);
 }
@@ -439,7 +439,7 @@ Result<Opened> open(Options options, Instant now) {
         opened.set_aside = target;
         journal = start_anew(std::move(options));
     }
-    if (!journal) return tl::unexpected<Failure>(journal.error());
+    if (!journal) return std::unexpected<Failure>(journal.error());
     opened.journal = std::move(*journal);
     return opened;
 }

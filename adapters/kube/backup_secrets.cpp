@@ -54,9 +54,9 @@ Result<void> ensure_backup_key(const Client& client, const Names& names,
         answer = fill_secret(client, resource, names, *answer, {{"data", data_of(key)}}, deadline);
     }
     if ((!answer || !answer->ok()) && !own.pem.empty()) return {};
-    if (!answer) return tl::unexpected(answer.error());
-    if (answer->status == 404) return tl::unexpected(missing_secret(resource));
-    if (!answer->ok()) return tl::unexpected(failure_of(*answer, resource));
+    if (!answer) return std::unexpected(answer.error());
+    if (answer->status == 404) return std::unexpected(missing_secret(resource));
+    if (!answer->ok()) return std::unexpected(failure_of(*answer, resource));
     const auto shared =
         QUORATE_TRY(pki::parse_signing_key(signing_key_in(answer->body), to_text(resource)));
     // The Secret is an old copy, or was filled from a volume that has missed a lock-out.
@@ -76,7 +76,7 @@ Result<std::map<std::string, std::string>> read_secret(ObjectCache& cache, const
     if (answer.status == 404)
         return refused("does not exist; create it, or correct quorate.backup.credentials",
                        to_text(resource));
-    if (!answer.ok()) return tl::unexpected(failure_of(answer, resource));
+    if (!answer.ok()) return std::unexpected(failure_of(answer, resource));
     return decoded_data(answer.body);
 }
 

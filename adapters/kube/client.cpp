@@ -325,7 +325,7 @@ Result<Json> Client::read_pod(const std::string& space, const std::string& name,
     const Resource pod{"v1", "pods", space, name};
     const Answer answer = QUORATE_TRY(patch_status(pod, Json::object(), deadline));
     if (answer.status == 404) return Json();
-    if (!answer.ok()) return tl::unexpected(failure_of(answer, pod));
+    if (!answer.ok()) return std::unexpected(failure_of(answer, pod));
     return answer.body;
 }
 

@@ -46,7 +46,7 @@ Result<void> ensure_client_secret(const Client& client, const Names& names, cons
                                   ObjectCache* cache) {
     const Resource resource = client_secret_of(names, name);
     const auto found = QUORATE_TRY(read_through(cache, client, resource, deadline));
-    if (!found.ok() && found.status != 404) return tl::unexpected(failure_of(found, resource));
+    if (!found.ok() && found.status != 404) return std::unexpected(failure_of(found, resource));
     Json secret = found.ok() ? found.body : Json::object();
     if (!lacks_data(found) && !is_own_secret(secret, names))
         return refused(
@@ -66,9 +66,9 @@ Result<void> ensure_client_secret(const Client& client, const Names& names, cons
     const auto written = QUORATE_TRY(
         lacks_data(found) ? fill_secret(client, resource, names, found, secret, deadline)
                           : client.replace(resource, secret, deadline));
-    if (written.status == 404) return tl::unexpected(missing_secret(resource));
+    if (written.status == 404) return std::unexpected(missing_secret(resource));
     if (written.ok() || written.status == 409) return {};  // 409: another agent was first
-    return tl::unexpected(failure_of(written, resource));
+    return std::unexpected(failure_of(written, resource));
 }
 
 }  // namespace quorate::kube

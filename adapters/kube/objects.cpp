@@ -14,14 +14,14 @@ constexpr Span object_write_deadline = seconds(10);
 Result<Json> read_object(const Client& client, const Resource& resource, Span deadline) {
     Answer answer = QUORATE_TRY(client.get(resource, Read::quorum, deadline));
     if (answer.status == 404) return Json();
-    if (!answer.ok()) return tl::unexpected(failure_of(answer, resource));
+    if (!answer.ok()) return std::unexpected(failure_of(answer, resource));
     return std::move(answer.body);
 }
 
 Result<void> remove_object(const Client& client, const Resource& resource) {
     const Answer answer = QUORATE_TRY(client.remove(resource, object_write_deadline));
     if (answer.ok() || answer.status == 404) return {};
-    return tl::unexpected(failure_of(answer, resource));
+    return std::unexpected(failure_of(answer, resource));
 }
 
 std::string annotation_of(const Json& object, const std::string& key) {
@@ -36,7 +36,7 @@ Result<void> annotate(const Client& client, const Resource& resource, Json objec
     object["metadata"]["annotations"].merge_patch({{key, value.empty() ? Json() : Json(value)}});
     const Answer answer = QUORATE_TRY(client.replace(resource, object, object_write_deadline));
     if (answer.status == 409) return unavailable("was changed meanwhile", to_text(resource));
-    if (!answer.ok()) return tl::unexpected(failure_of(answer, resource));
+    if (!answer.ok()) return std::unexpected(failure_of(answer, resource));
     return {};
 }
 

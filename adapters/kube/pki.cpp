@@ -39,9 +39,9 @@ bool is_silent(const Result<Answer>& answer) {
 }
 
 Result<std::optional<Ca>> ca_from(const Result<Answer>& answer, const Resource& resource) {
-    if (!answer) return tl::unexpected(answer.error());
+    if (!answer) return std::unexpected(answer.error());
     if (lacks_data(*answer)) return std::optional<Ca>();
-    if (!answer->ok()) return tl::unexpected(failure_of(*answer, resource));
+    if (!answer->ok()) return std::unexpected(failure_of(*answer, resource));
     auto ca = QUORATE_TRY(ca_in(answer->body, to_text(resource)));
     return std::optional(std::move(ca));
 }
@@ -108,7 +108,7 @@ Result<void> may_make_ca(const Client& client, const Names& names, Span deadline
     const Resource record = record_of(names);
     const auto answer = QUORATE_TRY(client.get(record, Read::quorum, deadline));
     if (answer.status == 404) return {};
-    if (!answer.ok()) return tl::unexpected(failure_of(answer, record));
+    if (!answer.ok()) return std::unexpected(failure_of(answer, record));
     return unavailable(
         "has no CA, but the cluster exists; if it is missing, run kubectl --namespace " +
             names.space + " create secret generic " + ca_secret_of(names).name +
@@ -179,7 +179,7 @@ Result<void> advance_ca(pki::RolloutPoint point, OperationId rollout, const Clie
         secret["data"] = data_of(next);
         const Answer written = QUORATE_TRY(client.replace(resource, secret, deadline));
         if (written.status == 409) return unavailable("another agent was first", to_text(resource));
-        if (!written.ok()) return tl::unexpected(failure_of(written, resource));
+        if (!written.ok()) return std::unexpected(failure_of(written, resource));
     }
     return take_ca(client, names, dir, deadline);
 }

@@ -23,7 +23,7 @@ Result<std::string> copy_of_secret(const Client& client, const Resource& secret,
     if (answer.status == 404)
         return refused("does not exist; create it, or remove it from quorate.backup.secrets",
                        to_text(secret));
-    if (!answer.ok()) return tl::unexpected(failure_of(answer, secret));
+    if (!answer.ok()) return std::unexpected(failure_of(answer, secret));
     return json_line(lasting_parts_of(answer.body));
 }
 
@@ -36,7 +36,7 @@ Result<bool> create_from_copy(const Client& client, const Resource& secret, cons
     wanted["metadata"]["namespace"] = secret.space;
     Answer answer = QUORATE_TRY(client.create(secret, wanted, deadline));
     if (answer.status == 409) answer = QUORATE_TRY(client.get(secret, Read::quorum, deadline));
-    if (!answer.ok()) return tl::unexpected(failure_of(answer, secret));
+    if (!answer.ok()) return std::unexpected(failure_of(answer, secret));
     return field(answer.body, "/data") == field(wanted, "/data");
 }
 

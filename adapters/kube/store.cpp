@@ -32,7 +32,7 @@ std::string version_of(const Json& object) {
 
 // A null object: there is no such object.
 Result<Json> found(const Result<Answer>& answer, const Resource& resource) {
-    if (!answer) return tl::unexpected(answer.error());
+    if (!answer) return std::unexpected(answer.error());
     if (answer->status == 404) return Json();
     if (!answer->ok()) {
         Failure failure = failure_of(*answer, resource);
@@ -40,7 +40,7 @@ Result<Json> found(const Result<Answer>& answer, const Resource& resource) {
         if (failure.kind == FailureKind::unknown) failure.kind = FailureKind::unavailable;
         // A missing permission says nothing about the object.
         if (answer->status == 401 || answer->status == 403) failure.kind = FailureKind::unavailable;
-        return tl::unexpected(std::move(failure));
+        return std::unexpected(std::move(failure));
     }
     return answer->body;
 }
@@ -174,7 +174,7 @@ Result<Swapped> ApiStore::write_over(Json object, const WriteRecord& write) {
     }
     // A record that was deleted meanwhile is a conflict, too.
     if (answer.status != 409 && answer.status != 404)
-        return tl::unexpected(failure_of(answer, resource));
+        return std::unexpected(failure_of(answer, resource));
     auto moved_on = QUORATE_TRY(record());
     return Swapped{true, std::move(moved_on)};
 }
@@ -228,7 +228,7 @@ Result<void> ApiStore::write_lease(const Lease& before, const std::string& holde
                                             : client_->replace(resource, object, deadline_));
     if (answer.status == 409)
         return refused("was modified concurrently by another client", to_text(resource));
-    if (!answer.ok()) return tl::unexpected(failure_of(answer, resource));
+    if (!answer.ok()) return std::unexpected(failure_of(answer, resource));
     saw_holder(holder);
     return {};
 }
@@ -240,7 +240,7 @@ Result<Fence> ApiStore::acquire(Span ttl) {
         return refused("is held by " + lease.holder, to_text(authority_of(names_)));
     // A deleted lease counts from one again. The record still has the last fence.
     auto known = record();
-    if (!known && known.error().kind != FailureKind::refused) return tl::unexpected(known.error());
+    if (!known && known.error().kind != FailureKind::refused) return std::unexpected(known.error());
     const Fence recorded = known && *known ? (*known)->fence : Fence{};
     const bool plausible = lease.fence.value <= recorded.value + fences_skipped_max;
     const Fence fence{(plausible ? std::max(lease.fence, recorded) : recorded).value + 1};

@@ -11,9 +11,9 @@ constexpr Span job_call_deadline = seconds(10);
 
 // Null: there is no such object.
 Result<Json> object_in(const Result<Answer>& answer, const Resource& resource) {
-    if (!answer) return tl::unexpected(answer.error());
+    if (!answer) return std::unexpected(answer.error());
     if (answer->status == 404) return Json();
-    if (!answer->ok()) return tl::unexpected(failure_of(*answer, resource));
+    if (!answer->ok()) return std::unexpected(failure_of(*answer, resource));
     return answer->body;
 }
 

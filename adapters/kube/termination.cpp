@@ -45,7 +45,7 @@ Result<StopTerms> Termination::terms() {
                            client_->access().token);
     if (answer.status == 401 || answer.status == 403)
         return without_rights(failure_of(answer, resource));
-    if (!answer.ok() && answer.status != 404) return tl::unexpected(failure_of(answer, resource));
+    if (!answer.ok() && answer.status != 404) return std::unexpected(failure_of(answer, resource));
     answered_at_ = clock::since_boot();
     if (namespace_is_being_deleted()) return StopTerms{StopTiming::at_once, std::nullopt};
     if (answer.status == 404) return StopTerms{StopTiming::now, std::nullopt};
@@ -81,7 +81,7 @@ Result<bool> Termination::lower_pod_must_go_first() const {
 // server that has just started refuses too, so a pod that already waits does not give up at once.
 Result<StopTerms> Termination::without_rights(Failure refusal) {
     if (answered_at_ && clock::since_boot() < *answered_at_ + patience_)
-        return tl::unexpected(std::move(refusal));
+        return std::unexpected(std::move(refusal));
     return StopTerms{StopTiming::at_once, std::nullopt};
 }
 

@@ -24,11 +24,11 @@ Result<void> ObjectWatch::start(StoreNews news) {
     record_.emplace(
         client_, record_of(names_), store_pace,
         Follower::Hooks{[this](const Json& object) { deliver_record(store_->saw(object)); },
-                        [this](const Failure& why) { deliver_record(tl::unexpected(why)); }});
+                        [this](const Failure& why) { deliver_record(std::unexpected(why)); }});
     statefulset_.emplace(
         client_, statefulset_of(names_), store_pace,
         Follower::Hooks{[this](const Json& object) { saw_statefulset(object); },
-                        [this](const Failure& why) { deliver_desired(tl::unexpected(why)); }});
+                        [this](const Failure& why) { deliver_desired(std::unexpected(why)); }});
     return {};
 }
 
@@ -45,7 +45,7 @@ void ObjectWatch::saw_statefulset(const Json& object) {
     if (desired)
         deliver_desired(std::optional(*desired));
     else
-        deliver_desired(tl::unexpected(desired.error()));
+        deliver_desired(std::unexpected(desired.error()));
 }
 
 void ObjectWatch::deliver_desired(Result<std::optional<Desired>> desired) {

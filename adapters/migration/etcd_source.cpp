@@ -24,7 +24,7 @@ constexpr Span shortest_watch = milliseconds(200);
 constexpr Span transfer_deadline = hours(1);
 
 template <class T>
-tl::unexpected<Failure> failure_of(const etcd::Answer<T>& answer, const std::string& where) {
+std::unexpected<Failure> failure_of(const etcd::Answer<T>& answer, const std::string& where) {
     if (const auto* no = std::get_if<Refused>(&answer)) return refused(no->text, where);
     const auto* unclear = std::get_if<Unknown>(&answer);
     return unavailable(unclear != nullptr ? unclear->text : "does not answer", where);
@@ -42,11 +42,11 @@ class EtcdSource final : public Source {
         const auto saved = client_->snapshot(to, transfer_deadline);
         if (!std::holds_alternative<Bytes>(saved)) return failure_of(saved, name_);
         if (auto cleaned = revisions::leave_former_cluster(to); !cleaned)
-            return tl::unexpected(cleaned.error());
+            return std::unexpected(cleaned.error());
         const auto content = revisions::read_content(to);
-        if (!content) return tl::unexpected(content.error());
+        if (!content) return std::unexpected(content.error());
         auto users = revisions::read_users(to);
-        if (!users) return tl::unexpected(users.error());
+        if (!users) return std::unexpected(users.error());
         users_ = std::move(*users);
         last_ = {};
         return reached_ = content->revision;
@@ -81,7 +81,7 @@ class EtcdSource final : public Source {
                 // The copy is begun again, since this call has passed some changes.
                 if (time == nullptr)
                     return refused("did not return the TTL of a lease: " +
-                                       failure_of(granted, name_).value().what,
+                                       failure_of(granted, name_).error().what,
                                    name_);
                 // One that has ended loses its keys by later changes, and only has to last until
                 // they are repeated.
@@ -100,7 +100,7 @@ class EtcdSource final : public Source {
 
     Result<Revision> closed_at() override {
         if (in_use_ && !users_are_surely_the_same())
-            if (auto same = compare_users(); !same) return tl::unexpected(same.error());
+            if (auto same = compare_users(); !same) return std::unexpected(same.error());
         return revision_while_closed();
     }
 
@@ -184,7 +184,7 @@ class EtcdSource final : public Source {
         const auto saved = client_->snapshot(file.path(), transfer_deadline);
         if (!std::holds_alternative<Bytes>(saved)) return failure_of(saved, name_);
         const auto now = revisions::read_users(file.path());
-        if (!now) return tl::unexpected(now.error());
+        if (!now) return std::unexpected(now.error());
         if (now->enabled == users_.enabled && revisions::compare_users(users_, *now).empty())
             return {};
         return refused(

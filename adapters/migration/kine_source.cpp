@@ -27,7 +27,7 @@ class KineSource final : public Source {
         if (auto connected = connect(); !connected) return connected;
         if (const std::string& is_standby = database_->dialect().is_standby; !is_standby.empty()) {
             const auto answer = database_->number(is_standby);
-            if (!answer) return tl::unexpected(answer.error());
+            if (!answer) return std::unexpected(answer.error());
             if (*answer != 0)
                 return refused(
                     "is a read-only standby, which may lag behind and cannot block writes; use the "
@@ -55,7 +55,7 @@ class KineSource final : public Source {
         const auto pass = [&] {
             return at_one_moment([&](Revision newest) -> Result<Revision> {
                 const auto added = copy.add_rows(*database_, newest);
-                if (!added) return tl::unexpected(added.error());
+                if (!added) return std::unexpected(added.error());
                 return copy.reached();
             });
         };
@@ -66,7 +66,7 @@ class KineSource final : public Source {
         if (copied && database_) copied = persist<Revision>(Span{}, pass);
         if (!copied) return copied;
         log_ = std::move(copy).end();
-        if (auto ended = writer.finish_database(); !ended) return tl::unexpected(ended.error());
+        if (auto ended = writer.finish_database(); !ended) return std::unexpected(ended.error());
         return reached_ = *copied;
     }
 
@@ -77,7 +77,7 @@ class KineSource final : public Source {
             auto read = persist<Revision>(longest_restart, [&] {
                 return at_one_moment([&](Revision newest) { return read_after(newest, news); });
             });
-            if (!read) return tl::unexpected(read.error());
+            if (!read) return std::unexpected(read.error());
             reached_ = *read;
             if (!news.changes.empty() || clock::since_boot() >= give_up) return news;
             std::this_thread::sleep_for(look_again);
@@ -87,7 +87,7 @@ class KineSource final : public Source {
     Result<Revision> close() override {
         return persist<Revision>(longest_restart, [&]() -> Result<Revision> {
             if (auto done = change_triggers(database_->dialect().close); !done)
-                return tl::unexpected(done.error());
+                return std::unexpected(done.error());
             const auto last = newest();
             if (last) closed_at_ = *last;
             return last;
@@ -95,7 +95,7 @@ class KineSource final : public Source {
     }
     Result<Revision> closed_at() override {
         const auto closed = is_closed();
-        if (!closed) return tl::unexpected(closed.error());
+        if (!closed) return std::unexpected(closed.error());
         if (!*closed)
             return refused("another client dropped the triggers that block writes", name_);
         return persist<Revision>(longest_restart, [&] { return newest(); });
@@ -103,7 +103,7 @@ class KineSource final : public Source {
     Result<void> reopen() override {
         closed_at_.reset();
         const auto closed = is_closed();
-        if (!closed) return tl::unexpected(closed.error());
+        if (!closed) return std::unexpected(closed.error());
         return persist<void>(longest_restart, [&] {
             const auto& statements = database_->dialect().reopen;
             return *closed ? change_triggers(statements) : run_all(statements);
@@ -112,7 +112,7 @@ class KineSource final : public Source {
     Result<bool> is_closed() override {
         return persist<bool>(longest_restart, [&]() -> Result<bool> {
             const auto count = database_->number(database_->dialect().is_closed);
-            if (!count) return tl::unexpected(count.error());
+            if (!count) return std::unexpected(count.error());
             return *count != 0;
         });
     }
@@ -128,7 +128,7 @@ class KineSource final : public Source {
   private:
     Result<void> connect() {
         auto database = connect_();
-        if (!database) return tl::unexpected(database.error());
+        if (!database) return std::unexpected(database.error());
         database_ = std::move(*database);
         is_new_ = true;
         return {};
@@ -141,7 +141,7 @@ class KineSource final : public Source {
         for (;;) {
             Result<void> connected;
             if (!database_) connected = connect();
-            Result<T> done = connected ? call() : Result<T>(tl::unexpected(connected.error()));
+            Result<T> done = connected ? call() : Result<T>(std::unexpected(connected.error()));
             if (done) return done;
             database_.reset();  // with the transaction that it may have begun
             if (done.error().kind != FailureKind::unavailable || clock::since_boot() >= give_up)
@@ -165,7 +165,7 @@ class KineSource final : public Source {
     Result<Revision> newest() {
         const auto id = database_->number(closed_at_ ? "SELECT max(id) FROM kine"
                                                      : database_->dialect().newest_id);
-        if (!id) return tl::unexpected(id.error());
+        if (!id) return std::unexpected(id.error());
         return std::max(Revision{*id}, closed_at_.value_or(Revision{}));
     }
 
@@ -175,9 +175,9 @@ class KineSource final : public Source {
         const auto newest_then = newest();
         if (!newest_then) return newest_then;
         if (auto awaited = run_all(dialect.await_writers); !awaited)
-            return tl::unexpected(awaited.error());
+            return std::unexpected(awaited.error());
         if (auto begun = database_->run(dialect.begin); !begun)
-            return tl::unexpected(begun.error());
+            return std::unexpected(begun.error());
         auto done = read(*newest_then);
         // What was read stays true when the connection is lost now.
         if (done && !database_->run(dialect.end)) database_.reset();
@@ -192,7 +192,7 @@ class KineSource final : public Source {
             return refused("was compacted past the last copied revision", name_);
         if (is_new_) {
             const auto continues = log_.continues(*database_, reached_);
-            if (!continues) return tl::unexpected(continues.error());
+            if (!continues) return std::unexpected(continues.error());
             if (!*continues) return refused("was rolled back to an older state", name_);
             is_new_ = false;
         }
@@ -206,7 +206,7 @@ class KineSource final : public Source {
             news.changes.push_back(taken->change);
         };
         const auto read = database_->run(revisions::kine_rows(reached_, newest), take);
-        if (!read && log_.newest() <= reached_) return tl::unexpected(read.error());
+        if (!read && log_.newest() <= reached_) return std::unexpected(read.error());
         // The rows that came before the connection was lost are taken and have no gap.
         if (!read) newest = log_.newest();
         fill(last, Revision{newest.value + 1}, news);
@@ -243,7 +243,7 @@ class KineSource final : public Source {
 
 Result<std::unique_ptr<Source>> kine_source(KineSource::Connect connect, std::string name) {
     auto source = std::make_unique<KineSource>(std::move(connect), std::move(name));
-    if (auto opened = source->open(); !opened) return tl::unexpected(opened.error());
+    if (auto opened = source->open(); !opened) return std::unexpected(opened.error());
     return source;
 }
 

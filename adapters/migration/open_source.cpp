@@ -41,8 +41,8 @@ bool is_denied(const fs::path& path, int mode) {
 }
 
 // Refused: this user lacks a right. `paths`: `path` and what else needs `rights`, as shell words.
-tl::unexpected<Failure> lacks_rights(const std::string& doing, const fs::path& path,
-                                     const std::string& rights, const std::string& paths) {
+std::unexpected<Failure> lacks_rights(const std::string& doing, const fs::path& path,
+                                      const std::string& rights, const std::string& paths) {
     const passwd* known = ::getpwuid(::getuid());
     const std::string user = known != nullptr ? known->pw_name : std::to_string(::getuid());
     std::string closed;
@@ -109,7 +109,7 @@ Result<std::unique_ptr<Source>> open_server(const MigrationSource& source, OpenS
 Result<std::unique_ptr<Source>> open_etcd(const MigrationSource& source, const fs::path& scratch) {
     auto member =
         backup::member_at(source.place, {source.keys, source.user, source.password_file}, scratch);
-    if (!member) return tl::unexpected(member.error());
+    if (!member) return std::unexpected(member.error());
     return etcd_source(member->client, "etcd at " + source.place,
                        EtcdInUse{*member->port, scratch});
 }
@@ -186,7 +186,7 @@ Result<std::vector<Loss>> agreed_losses(Source& source, const Consent& consent) 
     auto losses = source.losses();
     if (!losses) return losses;
     if (auto agreed = check_consent(*losses, consent, source.name()); !agreed)
-        return tl::unexpected(agreed.error());
+        return std::unexpected(agreed.error());
     return losses;
 }
 

@@ -20,7 +20,7 @@ bool may_pass(Refusal refusal) {
 }
 
 template <class T>
-tl::unexpected<Failure> failure_of(const etcd::Answer<T>& answer) {
+std::unexpected<Failure> failure_of(const etcd::Answer<T>& answer) {
     if (const auto* no = std::get_if<Refused>(&answer))
         return may_pass(no->refusal) ? unavailable(no->text, new_etcd)
                                      : refused("rejected a change: " + no->text, new_etcd);
@@ -28,7 +28,7 @@ tl::unexpected<Failure> failure_of(const etcd::Answer<T>& answer) {
     return unavailable(unclear != nullptr ? unclear->text : "does not answer", new_etcd);
 }
 
-tl::unexpected<Failure> changed_by_another(Revision now, Revision expected) {
+std::unexpected<Failure> changed_by_another(Revision now, Revision expected) {
     return refused(
         "is at revision " + std::to_string(now.value) + " instead of " +
             std::to_string(expected.value) +
@@ -63,7 +63,7 @@ Result<Repeater> Repeater::begin(Source& source, const std::filesystem::path& ba
         lease.time = time;
         lease.renewed = now;
     });
-    if (!newest) return tl::unexpected(newest.error());
+    if (!newest) return std::unexpected(newest.error());
     repeater.reached_ = *newest;
     return repeater;
 }
@@ -100,7 +100,7 @@ Result<bool> Repeater::write(etcd::Client& target, const std::vector<etcd::Chang
     const Revision expected = revision.front().revision;
     if (is_in_doubt_) {
         const auto now = current_revision(target);
-        if (!now) return tl::unexpected(now.error());
+        if (!now) return std::unexpected(now.error());
         is_in_doubt_ = false;
         if (*now == expected) return true;
     }
@@ -114,7 +114,7 @@ Result<bool> Repeater::write(etcd::Client& target, const std::vector<etcd::Chang
         for (const etcd::Change& change : revision)
             if (change.lease != 0)
                 if (auto again = grant(target, change.lease, leases_[change.lease].time); !again)
-                    return tl::unexpected(again.error());
+                    return std::unexpected(again.error());
         answer = target.repeat(revision, call_deadline);
     }
     if (const auto* made = std::get_if<Revision>(&answer))
@@ -186,7 +186,7 @@ Result<void> Repeater::add_leases(etcd::Client& target, const revisions::LeaseTi
 Result<void> Repeater::compare(etcd::Client& target) {
     if (is_verified_) {
         const auto now = current_revision(target);
-        if (!now) return tl::unexpected(now.error());
+        if (!now) return std::unexpected(now.error());
         if (*now == reached_) return {};
     }
     auto equal = compare_hashes(target);

@@ -25,7 +25,7 @@ class RealMigration final : public MigrationPorts {
         // Only the journal is new in it, which no later run depends on.
         static_cast<void>(files_.write_state(state_));
         if (reached == goal) return {};
-        if (failure_) return tl::unexpected(*failure_);
+        if (failure_) return std::unexpected(*failure_);
         return was_stopped_ ? unavailable("the migration was interrupted", "") : Result<void>();
     }
 
@@ -126,7 +126,7 @@ class RealMigration final : public MigrationPorts {
 
     Result<void> reopen() {
         const auto source = source_();
-        auto reopened = source ? (*source)->reopen() : tl::unexpected(source.error());
+        auto reopened = source ? (*source)->reopen() : std::unexpected(source.error());
         if (!reopened) reopened.error().what += "; it may still refuse writes";
         return reopened;
     }

@@ -42,7 +42,7 @@ class Source {
         const auto newest = copy(to);
         if (!newest) return newest;
         const auto walked = disk::walk_db(to, see);
-        return walked ? newest : tl::unexpected(walked.error());
+        return walked ? newest : std::unexpected(walked.error());
     }
 
     // What was written after the copy or the last call; waits up to `patience` when there is

@@ -28,7 +28,7 @@ constexpr const char* placeholder_text =
 Result<void> must_be_stopped(const fs::path& data) {
     if (std::error_code error; fs::is_regular_file(data / "member", error)) return {};
     const auto busy = disk::db_in_use(data);
-    if (!busy) return tl::unexpected(busy.error());
+    if (!busy) return std::unexpected(busy.error());
     if (*busy)
         return refused("is in use by a running etcd; stop it, or migrate from its URL", data);
     return {};
@@ -56,10 +56,10 @@ class StoppedEtcd final : public Source {
     Result<Revision> close() override {
         if (!is_placeholder(member_)) {
             if (auto stopped = must_be_stopped(data_); !stopped)
-                return tl::unexpected(stopped.error());
+                return std::unexpected(stopped.error());
             if (auto made = replace_file(migrated_, placeholder_text); !made)
-                return tl::unexpected(made.error());
-            if (auto moved = exchange(); !moved) return tl::unexpected(moved.error());
+                return std::unexpected(made.error());
+            if (auto moved = exchange(); !moved) return std::unexpected(moved.error());
         }
         return closed_at();
     }
@@ -96,15 +96,15 @@ class StoppedEtcd final : public Source {
     Result<Revision> replay(const fs::path& to) const {
         const Scratch work(scratch_ / "replay");
         const auto member = agent::member_of_files(data_, etcd_, work.path(), consent_);
-        if (!member) return tl::unexpected(member.error());
+        if (!member) return std::unexpected(member.error());
         if (member->client) return etcd_source(member->client, name())->copy(to);
         std::error_code error;
         fs::copy_file(member->snapshot, to, fs::copy_options::overwrite_existing, error);
         if (error) return failed("write", error.value(), to);
         if (auto left = revisions::leave_former_cluster(to); !left)
-            return tl::unexpected(left.error());
+            return std::unexpected(left.error());
         const auto content = revisions::read_content(to);
-        if (!content) return tl::unexpected(content.error());
+        if (!content) return std::unexpected(content.error());
         return content->revision;
     }
 
@@ -147,7 +147,7 @@ Result<std::unique_ptr<Source>> stopped_etcd(const fs::path& data, const fs::pat
             "is not writable, so it cannot be marked as migrated; run this as its owner, or "
             "migrate a copy",
             data);
-    if (auto stopped = must_be_stopped(data); !stopped) return tl::unexpected(stopped.error());
+    if (auto stopped = must_be_stopped(data); !stopped) return std::unexpected(stopped.error());
     return std::make_unique<StoppedEtcd>(data, etcd, scratch, consent);
 }
 

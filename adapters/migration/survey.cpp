@@ -29,7 +29,7 @@ std::string folded(std::string name) {
 
 Result<Survey> survey(const std::filesystem::path& copy) {
     const auto content = revisions::read_content(copy);
-    if (!content) return tl::unexpected(content.error());
+    if (!content) return std::unexpected(content.error());
     Survey found;
     found.content = *content;
     std::error_code error;
@@ -47,7 +47,7 @@ Result<Survey> survey(const std::filesystem::path& copy) {
         else if (!too_large.empty())
             too_large.erase(std::string(key));
     });
-    if (!walked) return tl::unexpected(walked.error());
+    if (!walked) return std::unexpected(walked.error());
     found.too_large.assign(too_large.begin(), too_large.end());
     return found;
 }
@@ -64,7 +64,7 @@ Result<Names> survey_names(const std::filesystem::path& copy) {
         else
             live[folded(key)].insert(key);
     });
-    if (!walked) return tl::unexpected(walked.error());
+    if (!walked) return std::unexpected(walked.error());
     Names names;
     for (const auto& [name, keys] : live) {
         names.has_reserved |= keys.contains(unused_revision_key);

@@ -29,7 +29,7 @@ Result<std::unique_ptr<Upload>> send(ObjectStore& store, const Sample& sample) {
 
 Result<void> write(ObjectStore& store, const Sample& sample) {
     const auto upload = send(store, sample);
-    return upload ? (*upload)->finish() : tl::unexpected(upload.error());
+    return upload ? (*upload)->finish() : std::unexpected(upload.error());
 }
 
 Result<void> find_in_list(ObjectStore& store, const Sample& sample) {
@@ -64,7 +64,7 @@ class Findings {
             all_ = Failure{tried.error().kind, what, tried.error().where};
         return false;
     }
-    Result<void> result() const { return all_ ? tl::unexpected(*all_) : Result<void>(); }
+    Result<void> result() const { return all_ ? std::unexpected(*all_) : Result<void>(); }
 
   private:
     std::optional<Failure> all_;
@@ -97,7 +97,7 @@ Result<void> check_store(ObjectStore& store, StoreUse use) {
         if (everything) findings.passes(no_delete, removed);
         // A finished large object would stay for ever, so this upload is abandoned.
         if (const auto sent = send(store, large); !sent)
-            findings.passes(no_parts, tl::unexpected(sent.error()));
+            findings.passes(no_parts, std::unexpected(sent.error()));
         return findings.result();
     }
     if (!findings.passes(no_parts, write(store, large))) return findings.result();

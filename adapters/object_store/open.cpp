@@ -6,7 +6,7 @@
 
 namespace quorate::store {
 
-tl::unexpected<Failure> endless_listing(const std::string& url) {
+std::unexpected<Failure> endless_listing(const std::string& url) {
     return refused(
         "the list of objects does not end; check the server, and give backups a folder of their "
         "own",

@@ -30,7 +30,7 @@ inline constexpr std::size_t objects_max = 5'000'000;
 inline constexpr std::size_t listing_pages_max = 50'000;
 
 // The failure for a listing that exceeds these bounds, or that repeats a page.
-tl::unexpected<Failure> endless_listing(const std::string& url);
+std::unexpected<Failure> endless_listing(const std::string& url);
 
 // As objects() returns them: sorted, and each name once.
 std::vector<Object> sorted_by_name(std::vector<Object> objects);

@@ -78,7 +78,7 @@ Result<void> ignore_output(std::string_view) { return {}; }
 Result<bool> run_rclone(Words arguments, const Words& paths, Sink to = ignore_output) {
     auto run = QUORATE_TRY(RcloneRun::start(std::move(arguments), paths, std::move(to)));
     if (auto done = run.finish(); !done && !run.found_nothing())
-        return tl::unexpected(done.error());
+        return std::unexpected(done.error());
     return !run.found_nothing();
 }
 

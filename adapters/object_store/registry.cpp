@@ -155,7 +155,7 @@ class Registry final : public ObjectStore {
         if (!answer) return download.failure(answer.error());
         if (answer->status / 100 == 2) return {};
         const auto failure = repository_.failure_of(name, *answer);
-        return answer->status == 404 ? failure : download.failure(failure.value());
+        return answer->status == 404 ? failure : download.failure(failure.error());
     }
 
     Result<std::unique_ptr<Upload>> create(const std::string& name) override {
@@ -211,7 +211,7 @@ class Registry final : public ObjectStore {
             return refused("the object does not exist", repository_.url_of(name));
         if (answer && answer->status == 200) return answer;
         const Failure cause =
-            answer ? repository_.failure_of(name, *answer).value() : answer.error();
+            answer ? repository_.failure_of(name, *answer).error() : answer.error();
         return unavailable(cause.what, cause.where);
     }
 

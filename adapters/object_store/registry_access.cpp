@@ -43,10 +43,10 @@ Result<Json> read_docker_config(const Variables& variables) {
     const auto text = QUORATE_TRY(read_file(file));
     Json config = parse_json(text.value_or("{}"));
     if (!config.is_object()) return refused("is not JSON; repair it, or log in again", file);
-    return Result<Json>(tl::in_place, std::move(config));
+    return Result<Json>(std::in_place, std::move(config));
 }
 
-tl::unexpected<Failure> identity_token_in(const std::string& where) {
+std::unexpected<Failure> identity_token_in(const std::string& where) {
     return refused(
         "has an identity token for this registry, which Quorate cannot use; run docker login with "
         "a user name and a password",

@@ -117,8 +117,8 @@ Result<std::string> Repository::fetch_token(const std::string& login) {
     return refused("gave no token; check the registry's realm", origin->text());
 }
 
-tl::unexpected<Failure> Repository::failure_of(const std::string& object,
-                                               const http::Response& answer) const {
+std::unexpected<Failure> Repository::failure_of(const std::string& object,
+                                                const http::Response& answer) const {
     const nlohmann::json json = parse_json(answer.body);
     const std::string code = text_field(json, "/errors/0/code");
     const std::string what =

@@ -38,8 +38,8 @@ class Repository {
     Result<std::string> next_address(const std::string& from, const std::string& location) const;
 
     // The cause and the next step for an error that send() has returned.
-    tl::unexpected<Failure> failure_of(const std::string& object,
-                                       const http::Response& answer) const;
+    std::unexpected<Failure> failure_of(const std::string& object,
+                                        const http::Response& answer) const;
 
   private:
     Result<void> log_in();

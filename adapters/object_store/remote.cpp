@@ -87,10 +87,10 @@ class RemoteStore final : public ObjectStore {
     Result<void> remove(const std::string&) override { return read_only(); }
 
   private:
-    tl::unexpected<Failure> read_only() const {
+    std::unexpected<Failure> read_only() const {
         return refused("can only be read from here", url_);
     }
-    tl::unexpected<Failure> broken() const {
+    std::unexpected<Failure> broken() const {
         return unavailable(command_.front() + " stopped answering for this store; try again", url_);
     }
 

@@ -55,7 +55,7 @@ Result<http::Response> RetryingClient::send(http::Request request, Download* dow
     for (int attempt = 1;; ++attempt) {
         if (download != nullptr) request.offset = download->offset;
         auto answer = client_.fetch(request, download ? download_pause_max : request_deadline);
-        if (!given) return tl::unexpected(given.error());
+        if (!given) return std::unexpected(given.error());
         if (answer && !is_transient_(*answer)) return answer;
         if (download != nullptr && download->offset > request.offset) attempt = 1;
         if (attempt == attempts && answer) return answer;

@@ -19,8 +19,8 @@ struct Download {
 
     // What ObjectStore::read() returns for a failure that does not say that the object is missing.
     // It is `unavailable`, so that no caller takes a denied request for a damaged backup.
-    tl::unexpected<Failure> failure(const Failure& cause) const {
-        return sink_failed ? tl::unexpected(cause) : unavailable(cause.what, cause.where);
+    std::unexpected<Failure> failure(const Failure& cause) const {
+        return sink_failed ? std::unexpected(cause) : unavailable(cause.what, cause.where);
     }
 };
 

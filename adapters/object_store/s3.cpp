@@ -66,7 +66,7 @@ class PartsUpload final : public Upload {
             call.only_if_new = false;
             answer = bucket_.send(call);
         }
-        if (!answer) return tl::unexpected(answer.error());
+        if (!answer) return std::unexpected(answer.error());
         if (is_success(*answer)) return {};
         // An attempt whose answer was lost may have completed the upload.
         if (error_in(*answer).code == "NoSuchUpload" && is_complete()) return {};
@@ -188,7 +188,7 @@ class S3 final : public ObjectStore {
         if (const std::string code = error_in(*answer).code;
             answer->status == 404 && (code == "NoSuchKey" || code.empty()))
             return refused("the object does not exist", bucket_.url_of(name));
-        return download.failure(bucket_.failure_of(call, *answer).value());
+        return download.failure(bucket_.failure_of(call, *answer).error());
     }
 
     Result<std::unique_ptr<Upload>> create(const std::string& name) override {
@@ -203,7 +203,7 @@ class S3 final : public ObjectStore {
 
     Result<void> remove(const std::string& name) override {
         const auto answer = bucket_.must({"DELETE", "s3:DeleteObject", name});
-        return answer ? Result<void>() : tl::unexpected(answer.error());
+        return answer ? Result<void>() : std::unexpected(answer.error());
     }
 
   private:

@@ -216,7 +216,8 @@ std::string Bucket::advice_for(const S3Call& call, const http::Response& answer)
            or_address;
 }
 
-tl::unexpected<Failure> Bucket::failure_of(const S3Call& call, const http::Response& answer) const {
+std::unexpected<Failure> Bucket::failure_of(const S3Call& call,
+                                            const http::Response& answer) const {
     const S3Error error = error_in(answer);
     const std::string where = url_of(call.object);
     if (error.code == "NoSuchBucket") return refused("the bucket does not exist; create it", name_);

@@ -36,7 +36,7 @@ class Bucket {
     Result<http::Response> must(const S3Call& call);
 
     // The cause and the next step for an error that send() has just returned.
-    tl::unexpected<Failure> failure_of(const S3Call& call, const http::Response& answer) const;
+    std::unexpected<Failure> failure_of(const S3Call& call, const http::Response& answer) const;
 
   private:
     Result<void> reload();

@@ -41,7 +41,7 @@ struct Source {
 Result<Grant> of_web_identity(const Variables& variables, const S3Access& access) {
     auto endpoint = endpoint_in(variables, "AWS_ENDPOINT_URL_STS");
     if (endpoint && endpoint->empty()) endpoint = endpoint_in(variables, "AWS_ENDPOINT_URL");
-    if (!endpoint) return tl::unexpected(endpoint.error());
+    if (!endpoint) return std::unexpected(endpoint.error());
     if (endpoint->empty()) endpoint = amazon_endpoint("sts", access.region);
     const auto token = QUORATE_TRY(read_secret(variables.get("AWS_WEB_IDENTITY_TOKEN_FILE")));
     const std::string role = variables.get("AWS_ROLE_ARN");
@@ -80,7 +80,7 @@ Result<std::string> ask_metadata(const http::Request& request, const std::string
 }
 
 Result<Grant> grant_in(const Result<std::string>& body) {
-    if (!body) return tl::unexpected(body.error());
+    if (!body) return std::unexpected(body.error());
     const nlohmann::json json = parse_json(*body);
     return Grant{{text_field(json, "/AccessKeyId"), text_field(json, "/SecretAccessKey"),
                   text_field(json, "/Token"), ""},
@@ -115,7 +115,7 @@ Result<Grant> of_container(const Variables& variables, const S3Access& access) {
 // Version 2 of EC2's instance metadata service, which wants a session token.
 Result<Grant> of_instance(const Variables& variables, const S3Access&) {
     auto endpoint = endpoint_in(variables, "AWS_EC2_METADATA_SERVICE_ENDPOINT");
-    if (!endpoint) return tl::unexpected(endpoint.error());
+    if (!endpoint) return std::unexpected(endpoint.error());
     if (endpoint->empty())
         endpoint = variables.get("AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE") == "IPv6"
                        ? "http://[fd00:ec2::254]"
@@ -221,7 +221,7 @@ Result<void> check_form(const Credentials& key) {
 
 Result<void> check_credentials_source(const Variables& variables) {
     const auto source = find_source(variables);
-    return source ? Result<void>() : tl::unexpected(source.error());
+    return source ? Result<void>() : std::unexpected(source.error());
 }
 
 Result<Credentials> CredentialsProvider::current(const Variables& variables,
@@ -229,7 +229,7 @@ Result<Credentials> CredentialsProvider::current(const Variables& variables,
     const Instant now = clock::wall();
     const auto failed_with = [&](const Failure& failure) -> Result<Credentials> {
         if (!last_ || (expires_at_ && clock::wall() >= *expires_at_))
-            return tl::unexpected(failure);
+            return std::unexpected(failure);
         if (expires_at_) renew_at_ = std::min(clock::wall() + renewal_pause, *expires_at_);
         return *last_;
     };

@@ -25,7 +25,7 @@ Result<Variables> Variables::read() {
         // Kubernetes keeps the versions of a Secret in directories beside the files.
         if (std::error_code error; !fs::is_regular_file(file, error)) continue;
         auto value = read_secret(file);
-        if (!value && present(file)) return tl::unexpected(value.error());
+        if (!value && present(file)) return std::unexpected(value.error());
         if (value && !value->empty()) variables.files_[name] = std::move(*value);
     }
     return variables;

@@ -64,7 +64,7 @@ struct Client::Wire {
         auto response = http.fetch(request, deadline);
         if (why_not) return refused(*why_not, where());
         if (!response)
-            return tl::unexpected(Failure{response.error().kind, response.error().what, where()});
+            return std::unexpected(Failure{response.error().kind, response.error().what, where()});
         return response;
     }
 

@@ -116,7 +116,7 @@ Result<bool> CurrentPem::refresh() {
     auto now = stamps_of({files_.ca, files_.cert, files_.key});
     if (pem_ && now == stamps_) return false;
     auto fresh = read(files_, end_);
-    if (!fresh && !pem_) return tl::unexpected(fresh.error());
+    if (!fresh && !pem_) return std::unexpected(fresh.error());
     if (!fresh) return false;
     pem_ = std::move(*fresh);
     stamps_ = std::move(now);

@@ -54,7 +54,7 @@ Result<std::string> headed_by(const std::string& key, const std::string& certifi
     return joined(all, all.size());
 }
 
-tl::unexpected<Failure> not_now(const char* wanted) {
+std::unexpected<Failure> not_now(const char* wanted) {
     return refused(std::string("is not ready for this rotation step; ") + wanted, the_ca);
 }
 

@@ -159,7 +159,7 @@ Result<void> note_client(const fs::path& pki, const NamedClient& client) {
 
 Result<void> add_client(const fs::path& pki, const NamedClient& client, const std::string& group) {
     const auto turn = take_turn(pki);
-    if (!turn) return tl::unexpected(turn.error());
+    if (!turn) return std::unexpected(turn.error());
     const Ca ca = QUORATE_TRY(signing_ca(pki));
     if (present(client.directory)) QUORATE_TRY(check_is_own(client.directory));
     const auto known = QUORATE_TRY(named_clients(pki));
@@ -174,14 +174,14 @@ Result<void> add_client(const fs::path& pki, const NamedClient& client, const st
 
 Result<void> remove_client(const fs::path& pki, const std::string& name) {
     const auto turn = take_turn(pki);
-    if (!turn) return tl::unexpected(turn.error());
+    if (!turn) return std::unexpected(turn.error());
     return remove_tree(file_of_client(pki, name));
 }
 
 Result<void> renew_clients(const fs::path& pki, Reissue when, std::optional<Instant> now) {
     if (!present(pki / "clients")) return {};
     const auto turn = take_turn(pki);
-    if (!turn) return tl::unexpected(turn.error());
+    if (!turn) return std::unexpected(turn.error());
     const auto clients = QUORATE_TRY(named_clients(pki));
     const Ca ca = QUORATE_TRY(signing_ca(pki));
     Result<void> result;

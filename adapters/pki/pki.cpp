@@ -22,11 +22,11 @@ namespace fs = std::filesystem;
 
 using Names = std::vector<std::string>;
 
-tl::unexpected<Failure> system_failed(const char* what, int error, const fs::path& path) {
+std::unexpected<Failure> system_failed(const char* what, int error, const fs::path& path) {
     return refused(std::string(what) + ": " + std::generic_category().message(error), path);
 }
 
-tl::unexpected<Failure> damaged(const std::string& what, const fs::path& path) {
+std::unexpected<Failure> damaged(const std::string& what, const fs::path& path) {
     return refused(what + "; put back a copy from before the damage", path);
 }
 
@@ -237,7 +237,7 @@ Result<bool> create(const fs::path& dir, const Names& names, Instant now) {
     const bool moved = filled && ::rename(made.c_str(), dir.c_str()) == 0;
     const int why = errno;
     if (!moved) fs::remove_all(made, error);
-    if (!filled) return tl::unexpected(filled.error());
+    if (!filled) return std::unexpected(filled.error());
     if (!moved && why != ENOTEMPTY && why != EEXIST)
         return system_failed("cannot move the new certificates into place", why, dir);
     return moved;

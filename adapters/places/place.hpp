@@ -33,10 +33,10 @@ struct AgentFailure {
     Exit exit = Exit::failed;
     Failure cause;
 };
-using AgentResult = tl::expected<void, AgentFailure>;
+using AgentResult = std::expected<void, AgentFailure>;
 
-inline tl::unexpected<AgentFailure> ends_with(Exit exit, Failure cause) {
-    return tl::unexpected(AgentFailure{exit, std::move(cause)});
+inline std::unexpected<AgentFailure> ends_with(Exit exit, Failure cause) {
+    return std::unexpected(AgentFailure{exit, std::move(cause)});
 }
 
 class Place {

@@ -37,7 +37,7 @@ struct Pipe {
 
 std::string error_text(int error) { return std::generic_category().message(error); }
 
-tl::unexpected<Failure> cannot(const std::string& what, int error, const std::string& where) {
+std::unexpected<Failure> cannot(const std::string& what, int error, const std::string& where) {
     return unavailable("cannot " + what + ": " + error_text(error), where);
 }
 
@@ -168,8 +168,8 @@ Result<Started> start(Spec& spec, const std::optional<OutputSpool>& spool) {
     const Pipe gate{FileDescriptor(ends[0]), FileDescriptor(ends[1])};
     auto failure = make_pipe();
     const FileDescriptor input(::open("/dev/null", O_RDONLY | O_CLOEXEC));
-    if (!output) return tl::unexpected<Failure>(output.error());
-    if (!failure) return tl::unexpected<Failure>(failure.error());
+    if (!output) return std::unexpected<Failure>(output.error());
+    if (!failure) return std::unexpected<Failure>(failure.error());
     if (!input) return cannot("open", errno, "/dev/null");
 
     std::vector<std::string> names = {spec.program.string()};
@@ -187,7 +187,7 @@ Result<Started> start(Spec& spec, const std::optional<OutputSpool>& spool) {
 
     if (auto recorded = record(spec, pid); !recorded) {
         kill_and_reap(pid);
-        return tl::unexpected(recorded.error());
+        return std::unexpected(recorded.error());
     }
     ::send(gate.write.get(), "+", 1, MSG_NOSIGNAL);
     if (const int error = read_failure(failure->read); error != 0) {
@@ -351,7 +351,7 @@ Result<std::unique_ptr<Child>> Child::spawn(Loop& loop, Spec spec, OnExit on_exi
     auto started = start(spec, running->spool);
     if (!started) {
         running->close();
-        return tl::unexpected<Failure>(started.error());
+        return std::unexpected<Failure>(started.error());
     }
     running->pid = started->pid;
 

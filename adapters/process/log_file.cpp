@@ -22,7 +22,7 @@ std::filesystem::path numbered(const std::filesystem::path& path, int number) {
 constexpr std::streamoff read_at_once = 64 << 10;
 
 // The cause is in errno, from the call that failed.
-tl::unexpected<Failure> unreadable(const std::filesystem::path& path) {
+std::unexpected<Failure> unreadable(const std::filesystem::path& path) {
     const std::string cause = std::generic_category().message(errno);
     return refused(
         "cannot be read: " + cause +

@@ -96,7 +96,7 @@ Result<std::string> AgentLine::call(const std::string& request, Span work) {
                                 work);
     if (!response) {
         const Failure& failure = response.error();
-        if (failure.kind == FailureKind::refused) return tl::unexpected(failure);
+        if (failure.kind == FailureKind::refused) return std::unexpected(failure);
         if (failure.kind == FailureKind::unavailable)
             return unavailable("the agent does not run, or is still starting", socket_);
         return unknown("no answer from the agent: " + failure.what, socket_);
@@ -164,7 +164,7 @@ struct AgentSocket::Running {
     void reply_in_turn(const http::Respond& respond, std::function<std::string()> reply) {
         if (requests >= requests_max)
             return respond(
-                {200, reply_with(unavailable("too many requests wait", socket).value())});
+                {200, reply_with(unavailable("too many requests wait", socket).error())});
         ++requests;
         request_tasks.run([this, respond, reply = std::move(reply)] {
             return [this, respond, page = http::Page{200, reply()}] {

@@ -29,7 +29,7 @@ constexpr const char* salvaged_file = "salvaged.db";
 // The asker has a deadline of its own. With a short one here, a slow agent would look silent to it.
 constexpr Span remote_askers_patience = seconds(10);
 
-tl::unexpected<Failure> not_asked_before(const char* question) {
+std::unexpected<Failure> not_asked_before(const char* question) {
     return refused(std::string("the question \"") + question + "\" must come first", "");
 }
 

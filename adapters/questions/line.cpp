@@ -30,8 +30,8 @@ Result<Json> exchange(Line& line, const char* name, Json arguments, Span work, c
     Json reply = parse_json(QUORATE_TRY(line.call(request, work)), reply_size_max);
     const auto answer = reply.find("answer");
     if (answer == reply.end() || (!empty.is_null() && answer->type() != empty.type()))
-        return tl::unexpected(failure_in(reply));
-    return Result<Json>(tl::in_place, std::move(*answer));
+        return std::unexpected(failure_in(reply));
+    return Result<Json>(std::in_place, std::move(*answer));
 }
 
 }  // namespace
@@ -41,7 +41,7 @@ Result<typename Asked::Answer> ask(Line& line, const Asked& question) {
     using Answer = typename Asked::Answer;
     const auto answer =
         exchange(line, Asked::name, encoded(question), Asked::work, encoded(Answer{}));
-    if (!answer) return tl::unexpected(answer.error());
+    if (!answer) return std::unexpected(answer.error());
     return decoded<Answer>(*answer);
 }
 

@@ -102,9 +102,9 @@ Result<std::optional<std::string>> ProgramLine::receive(Span wait) {
             continue;
         char buffer[65536];
         const ssize_t size = ::recv(socket_.get(), buffer, sizeof buffer, 0);
-        if (size <= 0) return tl::unexpected(why_it_ended());
+        if (size <= 0) return std::unexpected(why_it_ended());
         received_.append(buffer, static_cast<std::size_t>(size));
-        if (received_.size() > reply_size_max + 1) return tl::unexpected(reply_is_too_large());
+        if (received_.size() > reply_size_max + 1) return std::unexpected(reply_is_too_large());
     }
     is_working_ = false;
     received_.pop_back();

@@ -17,7 +17,7 @@
 namespace quorate::questions {
 namespace {
 
-tl::unexpected<Failure> unreadable(EventSeq seq, const std::string& what) {
+std::unexpected<Failure> unreadable(EventSeq seq, const std::string& what) {
     return refused("record " + std::to_string(seq.value) + " cannot be read: " + what, "journal");
 }
 
@@ -99,7 +99,7 @@ Result<void> for_each_record(const journal::Source& source, EventSeq from,
         visit(*record);
         return true;
     }));
-    if (failure) return tl::unexpected(*failure);
+    if (failure) return std::unexpected(*failure);
     return {};
 }
 

@@ -39,7 +39,7 @@ Result<void> leave_former_cluster(const std::filesystem::path& snapshot) {
 Result<void> Compaction::walk(const disk::SeeRecord& see) const {
     auto walked = disk::walk_db(from_.snapshot, see);
     if (walked && present(from_.changes)) walked = disk::walk_db(from_.changes, see);
-    return walked ? Result<void>() : tl::unexpected(walked.error());
+    return walked ? Result<void>() : std::unexpected(walked.error());
 }
 
 Result<void> Compaction::write_without_keys(const std::filesystem::path& to) {

@@ -195,7 +195,7 @@ Result<Comparison> compare_content(const std::filesystem::path& snapshot,
         else
             holders[hash] = holder_of(value);
     });
-    if (!read) return tl::unexpected(read.error());
+    if (!read) return std::unexpected(read.error());
     read = each_record(today, [&](const RecordKey& key, std::string_view value) {
         const std::uint64_t hash = disk::fnv1a64(user_key(value));
         if (!is_live(find(now, hash), key)) return;
@@ -204,7 +204,7 @@ Result<Comparison> compare_content(const std::filesystem::path& snapshot,
             held != holders.end() && held->second != holder_of(value))
             list_key(comparison.locks, user_key(value), older);
     });
-    if (!read) return tl::unexpected(read.error());
+    if (!read) return std::unexpected(read.error());
     return comparison;
 }
 

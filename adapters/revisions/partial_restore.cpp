@@ -30,7 +30,7 @@ KubeObject object_or_none(std::string_view value) {
     return read_kube_object(value).value_or(KubeObject{});
 }
 
-tl::unexpected<Failure> too_many_bytes() {
+std::unexpected<Failure> too_many_bytes() {
     return refused("hold more than " + std::to_string(selected_bytes_max >> 20) +
                        " MiB; restore them in parts, by longer prefixes",
                    "the selected keys");
@@ -60,7 +60,7 @@ Result<KeyContents> read_live_keys(
 }
 
 template <class T>
-tl::unexpected<Failure> call_failure(const etcd::Answer<T>& answer) {
+std::unexpected<Failure> call_failure(const etcd::Answer<T>& answer) {
     if (const auto* lost = std::get_if<Unknown>(&answer)) return unavailable(lost->text, "etcd");
     const Refused& no = std::get<Refused>(answer);
     if (etcd::is_about_users(no))

@@ -84,7 +84,7 @@ Result<Found> read_running_buckets(const std::filesystem::path& db,
             const auto read = disk::walk_running_db(
                 file, {.bucket = bucket},
                 [&](const disk::DbRecord& record) { take(found, bucket, record); });
-            if (!read) return tl::unexpected(read.error());
+            if (!read) return std::unexpected(read.error());
             is_sound = is_sound && *read != disk::PartRead::overwritten;
         }
         if (is_sound) return found;
@@ -131,7 +131,8 @@ Result<UsersOfRestore> read_users_of_restore(const std::filesystem::path& snapsh
                                              const std::filesystem::path& today) {
     const Users of_data = QUORATE_TRY(read_users(snapshot));
     const auto read = present(today) ? read_running_users(today) : Users{};
-    if (!read && read.error().kind == FailureKind::unavailable) return tl::unexpected(read.error());
+    if (!read && read.error().kind == FailureKind::unavailable)
+        return std::unexpected(read.error());
     const Users own = read.value_or(Users{});
     return UsersOfRestore{
         of_data,

@@ -31,7 +31,7 @@ void FormerDataKeeper::look() {
         const auto kept = disk::kept_data(volume_);
         const Result<std::vector<FormerFolder>> folders =
             kept ? disk::former_folders(volume_, *kept, clock::wall())
-                 : tl::unexpected(kept.error());
+                 : std::unexpected(kept.error());
         return std::function<void()>([this, kept, folders] {
             if (kept) found_.kept = *kept;
             if (!folders) complain("cannot list set-aside data: " + text_of(folders.error()));

@@ -63,7 +63,7 @@ Result<std::optional<FormerIdentity>> fetch_identity(const RestoreSource& source
         text.error().what +=
             "; to use the identity of an earlier snapshot, or else a new CA, "
             "restore from a copy of the store without this snapshot";
-    if (!text) return tl::unexpected(text.error());
+    if (!text) return std::unexpected(text.error());
     return FormerIdentity{QUORATE_TRY(pki::parse_identity(*text, snapshot.name)), snapshot.name};
 }
 

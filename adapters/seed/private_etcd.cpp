@@ -110,8 +110,8 @@ process::Spec spec_of(const PrivateEtcd::Options& options, const etcd::Endpoint&
 }
 
 // `writes_to`: its data directory.
-tl::unexpected<Failure> ended(const std::string& what, const ChildExit& exit,
-                              const fs::path& writes_to) {
+std::unexpected<Failure> ended(const std::string& what, const ChildExit& exit,
+                               const fs::path& writes_to) {
     if (exit.exit_class == ExitClass::disk_full) return failed("write", ENOSPC, writes_to);
     if (exit.exit_class == ExitClass::killed)
         return refused(what + ": it was killed, perhaps for lack of memory", writes_to);

@@ -65,7 +65,7 @@ class Rebuilding {
              // It is the only voter, but would wait for a leader as long as one of many.
              {"--force-new-cluster", "--heartbeat-interval=10", "--election-timeout=100"}},
             deadline_);
-        if (!forced) return tl::unexpected(forced.error());
+        if (!forced) return std::unexpected(forced.error());
         former_timeline_ = (*forced)->client().status(deadline_).cluster_id;
         const fs::path snapshot = work() / "snapshot.db";
         const auto saved = (*forced)->client().snapshot(snapshot, deadline_);
@@ -86,10 +86,10 @@ class Rebuilding {
     // The new timeline begins where the survivor's data ends.
     Result<std::string> ancestry() const {
         const auto known = disk::read_identity(volume_);
-        if (!known) return tl::unexpected(known.error());
+        if (!known) return std::unexpected(known.error());
         if (!*known) return refused("the volume has no identity file", volume_.root);
         const auto content = revisions::read_content(work() / "snapshot.db");
-        if (!content) return tl::unexpected(content.error());
+        if (!content) return std::unexpected(content.error());
         const BackupOwner parent{(*known)->lineage, (*known)->epoch, former_timeline_};
         return backup::ancestry_record(
             parent.lineage, command_.epoch,
@@ -99,9 +99,9 @@ class Rebuilding {
 
     Result<void> restore() {
         const auto record = ancestry();
-        if (!record) return tl::unexpected(record.error());
+        if (!record) return std::unexpected(record.error());
         auto tool = restore_tool(config_.etcd, config_.etcd_version);
-        if (!tool) return tl::unexpected(tool.error());
+        if (!tool) return std::unexpected(tool.error());
         // A watch that continues from a former revision fails visibly (S8).
         return restore_compacted(
             *tool,
@@ -117,7 +117,7 @@ class Rebuilding {
 
     Result<void> swap() {
         if (auto aside = disk::set_aside(volume_, {"replaced-by-rebuild", clock::wall()}); !aside)
-            return tl::unexpected(aside.error());
+            return std::unexpected(aside.error());
         if (auto moved = disk::move_in(volume_, restored()); !moved) return moved;
         std::error_code ignored;
         fs::remove_all(work(), ignored);
@@ -127,7 +127,7 @@ class Rebuilding {
     // The volume keeps its nonce and moves to the new epoch, where its log begins anew.
     Result<void> stamp() {
         const auto known = disk::read_identity(volume_);
-        if (!known) return tl::unexpected(known.error());
+        if (!known) return std::unexpected(known.error());
         if (!*known) return refused("the volume has no identity file", volume_.root);
         VolumeIdentity identity = **known;
         identity.epoch = command_.epoch;

@@ -168,9 +168,9 @@ Result<FetchedPoint> fetch_best(store::ObjectStore& store, backup::Listed listed
         const auto point = find_in_store(store, listed, source);
         if (point) wanted = std::max(wanted, point->revision);
         const auto room = point ? check_room(to, point->snapshot.db_size) : Result<void>();
-        if (!room) return tl::unexpected(room.error());
+        if (!room) return std::unexpected(room.error());
         const auto got = point ? backup::fetch_point(store, *point, to, source.private_key, changes)
-                               : tl::unexpected(point.error());
+                               : std::unexpected(point.error());
         if (got) return FetchedPoint{*point, *got, wanted};
         const Failure& why = got.error();
         // Every other object would fail in the same way.
@@ -178,13 +178,13 @@ Result<FetchedPoint> fetch_best(store::ObjectStore& store, backup::Listed listed
         const bool is_exact = !source.name.empty() && source.moment.revision == Revision{};
         if (why.kind != FailureKind::refused || lacks_key || is_exact ||
             !leave_out(listed, why.where))
-            return tl::unexpected(why);
+            return std::unexpected(why);
         // The search must not go on with another cluster when this one has nothing left.
         if (point && source.cluster.empty() && source.timeline.empty() &&
             std::ranges::none_of(listed.snapshots, [&](const backup::Manifest& one) {
                 return one.origin.lineage == point->snapshot.origin.lineage;
             }))
-            return tl::unexpected(why);
+            return std::unexpected(why);
         warn(text_of(why) + "; skipping it");
     }
 }
@@ -197,13 +197,13 @@ bool has_deltas(const backup::Listed& listed) {
 Result<Fetched> fetch_deltas(store::ObjectStore& store, const RestoreSource& source,
                              const fs::path& to, const Warn& warn) {
     if (auto plain = check_has_no_choice(source, "was written by etcd-backup-restore"); !plain)
-        return tl::unexpected(plain.error());
+        return std::unexpected(plain.error());
     const auto done = revisions::fetch_with_deltas(store, to);
     if (!done) return refused(text_of(done.error()), source.place);
     if (!done->note.empty()) warn(source.place + ": " + done->note);
     const auto sha256 = revisions::read_trailer(to);
-    if (!sha256) return tl::unexpected(sha256.error());
-    if (auto same = check_unchanged(source, *sha256); !same) return tl::unexpected(same.error());
+    if (!sha256) return std::unexpected(sha256.error());
+    if (auto same = check_unchanged(source, *sha256); !same) return std::unexpected(same.error());
     Fetched fetched{
         done->full + " and the changes up to revision " + std::to_string(done->revision.value),
         {},
@@ -222,14 +222,14 @@ Result<Bytes> size_of(const fs::path& file) {
 
 Result<Bytes> check_file(const fs::path& file, const RestoreSource& source) {
     if (auto one = check_has_no_choice(source, "is a file"); !one)
-        return tl::unexpected(one.error());
+        return std::unexpected(one.error());
     const Scratch plain(scratch_path(workplace_of(source), "check"));
     const Scratch folder(plain.path().string() + ".unpacked");
     const Bytes size_max = revisions::backup_size_max(source.quota);
     if (auto unpacked = revisions::unpack_backup(file, plain.path(),
                                                  {folder.path(), source.private_key, size_max});
         !unpacked)
-        return tl::unexpected(unpacked.error());
+        return std::unexpected(unpacked.error());
     const auto content = revisions::read_content(plain.path());
     if (!content) return refused("is damaged: " + content.error().what, file);
     return size_of(plain.path());
@@ -296,9 +296,9 @@ Revision newest_written(const backup::Listed& listed, const backup::Manifest& sn
 Result<backup::Point> find_in_store(store::ObjectStore& store, const backup::Listed& listed,
                                     const RestoreSource& source) {
     const auto signers = signers_of(source);
-    if (!signers) return tl::unexpected(signers.error());
+    if (!signers) return std::unexpected(signers.error());
     if (listed.snapshots.empty() && !listed.damaged.empty())
-        return tl::unexpected(listed.damaged.back());
+        return std::unexpected(listed.damaged.back());
     if (listed.snapshots.empty())
         return refused(
             "contains no snapshots of Quorate; check the path or prefix. To restore a file of "
@@ -332,7 +332,7 @@ Result<void> check_new_cluster_beside(const std::string& place, const std::strin
                                       const std::optional<Lineage>& own,
                                       const backup::CommandFor& command_for) {
     const auto store = store::open_store(place);
-    const auto listed = store ? backup::list_snapshots(**store) : tl::unexpected(store.error());
+    const auto listed = store ? backup::list_snapshots(**store) : std::unexpected(store.error());
     if (!listed)
         return refused(
             "cannot be listed, so it may hold a backup that this new cluster should get (" +
@@ -363,7 +363,7 @@ Result<void> check_is_chosen(const RestoreSource& source, const backup::CommandF
     const auto signers = signers_of(source);
     if (file_of(source) || !signers) return {};
     const auto store = store::open_store(source.place);
-    const auto listed = store ? list_for(**store, source) : tl::unexpected(store.error());
+    const auto listed = store ? list_for(**store, source) : std::unexpected(store.error());
     if (!listed) return {};
     const BackupRequest request{source.asker, source.cluster, source.timeline, *signers,
                                 source.name};
@@ -379,24 +379,24 @@ Result<Fetched> fetch_source(const RestoreSource& source, const fs::path& to, co
                              const fs::path& changes) {
     if (const auto file = file_of(source)) {
         if (auto one = check_has_no_choice(source, "is a file"); !one)
-            return tl::unexpected(one.error());
+            return std::unexpected(one.error());
         auto fetched = fetch_file(*file, source, to);
         if (!fetched) return fetched;
         if (auto same = check_unchanged(source, fetched->sha256); !same)
-            return tl::unexpected(same.error());
+            return std::unexpected(same.error());
         return fetched;
     }
     auto store = store_with_spool(source);
-    if (!store) return tl::unexpected(store.error());
+    if (!store) return std::unexpected(store.error());
     const auto listed = list_for(**store, source);
-    if (!listed) return tl::unexpected(listed.error());
+    if (!listed) return std::unexpected(listed.error());
     if (has_deltas(*listed)) return fetch_deltas(**store, source, to, warn);
     for (const Failure& one : listed->damaged)
         warn(text_of(one));
     const auto best = fetch_best(**store, *listed, source, to, changes, warn);
-    if (!best) return tl::unexpected(best.error());
+    if (!best) return std::unexpected(best.error());
     if (auto same = check_unchanged(source, best->sha256); !same)
-        return tl::unexpected(same.error());
+        return std::unexpected(same.error());
     const backup::Point* const point = &best->point;
     const backup::Manifest& snapshot = point->snapshot;
     // A copy of a store may lack what was written last.
@@ -423,16 +423,16 @@ Result<Bytes> check_source(const RestoreSource& source, const Warn& warn) {
     if (!store::is_url(source.place) && !fs::exists(source.place, error))
         return refused("no such file or directory", source.place);
     auto store = store_with_spool(source);
-    if (!store) return tl::unexpected(store.error());
+    if (!store) return std::unexpected(store.error());
     const auto listed = list_for(**store, source);
-    if (!listed) return tl::unexpected(listed.error());
+    if (!listed) return std::unexpected(listed.error());
     if (has_deltas(*listed)) {
         const Scratch plain(scratch_path(workplace_of(source), "check"));
         const auto done = fetch_deltas(**store, source, plain.path(), warn);
-        return done ? size_of(plain.path()) : tl::unexpected(done.error());
+        return done ? size_of(plain.path()) : std::unexpected(done.error());
     }
     const auto found = find_in_store(**store, *listed, source);
-    if (!found) return tl::unexpected(found.error());
+    if (!found) return std::unexpected(found.error());
     if (found->snapshot.encrypted && source.private_key.empty())
         return failure_of(FailureCause::needs_key,
                           "is encrypted; specify the private key file with --identity",
@@ -443,7 +443,7 @@ Result<Bytes> check_source(const RestoreSource& source, const Warn& warn) {
 Result<std::string> stage_source(const Staging& staging, const disk::Volume& volume,
                                  const RestoreSource& source, Revision served, const Warn& warn) {
     const auto fetched = fetch_source(source, staging.snapshot(), warn, staging.changes());
-    if (!fetched) return tl::unexpected(fetched.error());
+    if (!fetched) return std::unexpected(fetched.error());
     if (const auto today = users_on(volume); !today || today->version() == 0) {
         const auto newest =
             QUORATE_TRY(fetch_users_of_identity(source, staging.snapshot().parent_path()));

@@ -177,7 +177,7 @@ Result<void> prepare_data(const PreparationJob& job, const FetchBeginning& fetch
     const RestorePaths paths(job.seed.volume, job.command.operation);
     if (!present(paths.prepared_mark) && !present(paths.installed_mark))
         if (auto made = prepare_anew(job, paths, fetch); !made)
-            return tl::unexpected(with_advice(made.error(), job.seed.volume));
+            return std::unexpected(with_advice(made.error(), job.seed.volume));
     // The member that still serves may need the room.
     QUORATE_TRY(remove_if_present(paths.scratch));
     return remove_if_present(paths.source);

@@ -54,11 +54,11 @@ Result<std::vector<DataFolder>> data_folders(const SurveyedVolume& place) {
     if (std::error_code error; fs::is_symlink(data, error) && !fs::exists(data, error))
         return unavailable("links to a folder that does not exist; mount that disk", data);
     const auto kept = disk::kept_data(place.volume);
-    if (!kept) return tl::unexpected(kept.error());
+    if (!kept) return std::unexpected(kept.error());
     std::vector<DataFolder> folders;
     const auto add = [&](const fs::path& root, const fs::path& member, const std::string& prefix) {
         const auto identity = disk::read_identity({root});
-        if (!identity) return Result<void>(tl::unexpected(identity.error()));
+        if (!identity) return Result<void>(std::unexpected(identity.error()));
         DataOrigin origin;
         if (*identity) origin = {(*identity)->lineage, (*identity)->epoch, {}, {}, {}};
         const bool is_former =
@@ -69,11 +69,11 @@ Result<std::vector<DataFolder>> data_folders(const SurveyedVolume& place) {
         return Result<void>();
     };
     if (auto added = add(place.volume.root, data / "member", ""); !added)
-        return tl::unexpected(added.error());
+        return std::unexpected(added.error());
     for (const Kept& one : *kept)
         if (auto added = add(one.path, one.path / "member", one.path.filename().string() + "/");
             !added)
-            return tl::unexpected(added.error());
+            return std::unexpected(added.error());
     return folders;
 }
 
@@ -93,10 +93,10 @@ Result<LogIndex> see_database(const SurveyedVolume& place, const DataFolder& fol
                               const std::string& file, const SeeParts& see) {
     const fs::path path = folder.member / "snap" / file;
     const auto db = disk::read_db(path);
-    if (!db) return tl::unexpected(db.error());
-    if (auto fits = check_release(*db, place.etcd); !fits) return tl::unexpected(fits.error());
+    if (!db) return std::unexpected(db.error());
+    if (auto fits = check_release(*db, place.etcd); !fits) return std::unexpected(fits.error());
     const auto digest = digest_of_database(path);
-    if (!digest) return tl::unexpected(digest.error());
+    if (!digest) return std::unexpected(digest.error());
     const LogIndex applied = db->consistent_index;
     FoundSource found{{folder.prefix + file, {}, LogPosition{db->term, applied}, applied},
                       0,
@@ -111,34 +111,34 @@ Result<LogIndex> see_database(const SurveyedVolume& place, const DataFolder& fol
     if (!is_blank) QUORATE_TRY(see({found, path, {}}));
 
     auto log = disk::salvage_log(folder.member / "wal", applied);
-    if (!log) return tl::unexpected(log.error());
+    if (!log) return std::unexpected(log.error());
     // Entries of an earlier term than the database's were replaced by a snapshot.
     if (log->entries.empty() || log->entries.front().position.term < db->term) return applied;
     const LogPosition last = log->entries.back().position;
     found.source = {found.source.name + "+log", {}, last, log->committed};
     found.digest = digest_with(*digest, log->entries);
     if (auto seen = see({found, path, std::move(log->entries)}); !seen)
-        return tl::unexpected(seen.error());
+        return std::unexpected(seen.error());
     return last.index;
 }
 
 Result<void> see_folder(const SurveyedVolume& place, DataFolder folder, VolumeSurvey& survey,
                         const SeeParts& see) {
     auto log = disk::salvage_log(folder.member / "wal", LogIndex{});
-    if (!log) return tl::unexpected(log.error());
+    if (!log) return std::unexpected(log.error());
     if (!log->begins_empty) log->entries = std::vector<disk::LogEntry>();
     folder.origin.cluster_id = log->cluster_id;
     folder.origin.member_id = log->member_id;
     survey.logs.push_back({folder.origin, log->last, log->commit});
 
     const auto files = names_in(folder.member / "snap");
-    if (!files && files.error().kind != FailureKind::refused) return tl::unexpected(files.error());
+    if (!files && files.error().kind != FailureKind::refused) return std::unexpected(files.error());
     LogIndex reached;
     for (const std::string& file : files.value_or(std::vector<std::string>())) {
         if (file != "db" && !file.ends_with(".snap.db")) continue;
         const auto index = see_database(place, folder, file, see);
         if (!index && index.error().kind != FailureKind::refused)
-            return tl::unexpected(index.error());
+            return std::unexpected(index.error());
         if (index)
             reached = std::max(reached, *index);
         else
@@ -155,7 +155,7 @@ Result<void> see_folder(const SurveyedVolume& place, DataFolder folder, VolumeSu
 Result<void> see_volume(const SurveyedVolume& place, VolumeSurvey& survey, const SeeParts& see) {
     if (auto made = make_directory(place.scratch); !made) return made;
     const auto folders = data_folders(place);
-    if (!folders) return tl::unexpected(folders.error());
+    if (!folders) return std::unexpected(folders.error());
     for (const DataFolder& folder : *folders) {
         const auto log = disk::read_member_log(disk::files_of_member(folder.member));
         const auto with_v2_keys = [&](SourceParts parts) {
@@ -173,7 +173,7 @@ Result<revisions::Content> content_of_parts(const SurveyedVolume& place, SourceP
     if (auto made = write_replayed_snapshot(
             {parts.db, std::move(parts.entries), place.etcd, place.scratch}, snapshot.path());
         !made)
-        return tl::unexpected(made.error());
+        return std::unexpected(made.error());
     return revisions::read_content(snapshot.path());
 }
 
@@ -185,7 +185,7 @@ Result<std::string> digest_of_database(const fs::path& db) {
         for (const std::string_view part : {record.bucket, record.key, record.value})
             add_with_size(hash, part);
     });
-    if (!walked) return tl::unexpected(walked.error());
+    if (!walked) return std::unexpected(walked.error());
     return hex_of(hash.finish());
 }
 
@@ -194,7 +194,7 @@ Result<VolumeSurvey> survey_volume(const SurveyedVolume& place) {
     const auto seen = see_volume(place, survey, [&](SourceParts parts) -> Result<void> {
         const auto content = content_of_parts(place, parts);
         if (!content && content.error().kind != FailureKind::refused)
-            return tl::unexpected(content.error());
+            return std::unexpected(content.error());
         if (!content) {
             survey.failures.push_back(parts.found.source.name + ": " + content.error().what);
             return {};
@@ -204,7 +204,7 @@ Result<VolumeSurvey> survey_volume(const SurveyedVolume& place) {
         survey.sources.push_back(std::move(parts.found));
         return {};
     });
-    if (!seen) return tl::unexpected(seen.error());
+    if (!seen) return std::unexpected(seen.error());
     return survey;
 }
 

@@ -142,7 +142,7 @@ struct HelloExchange {
 HelloExchange send_hello(const std::string& named, const Token& token, const std::string& bind) {
     const DoorUrl door = parse_door(named, 0).value_or(DoorUrl{});
     const auto address = resolve(door.host);
-    if (!address) return {named, door, tl::unexpected(address.error())};
+    if (!address) return {named, door, std::unexpected(address.error())};
     // Debian gives the name of a machine the address 127.0.1.1 there.
     const bool is_here = is_loopback(*address) && !bind.empty() && !is_loopback(bind);
     const DoorUrl at{is_here ? bind : *address, door.port};
@@ -235,7 +235,7 @@ Result<consensus::JoinReply> ask_to_join(const HelloExchange& exchange, const To
     const auto answered = ask_door<consensus::JoinReply>(
         exchange.door, JoinKeys{own, exchange.answer->reply.key}, token, {request}, join_deadline);
     if (!answered && answered.error().kind == FailureKind::refused)
-        return tl::unexpected(answered.error());
+        return std::unexpected(answered.error());
     // The request may be repeated: the same id gets the same replica.
     if (!answered) return unavailable(answered.error().what, exchange.named);
     const consensus::JoinReply& reply = answered->reply;

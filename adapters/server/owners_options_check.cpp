@@ -127,7 +127,7 @@ CheckOutcome try_options(const UnitStart& first, agent::OwnersStart start, const
         return check_fails("the options of etcd were changed, and " + why, {"correct " + names});
     };
     const auto next = agent::OwnersEtcd::of(std::move(start));
-    if (const auto usable = next ? next->check_options() : tl::unexpected(next.error()); !usable)
+    if (const auto usable = next ? next->check_options() : std::unexpected(next.error()); !usable)
         return fails("a start would fail: " + text_of(usable.error()));
     if (next->options() == first.options) return check_passes();
     std::error_code error;

@@ -166,7 +166,7 @@ void Replication::greet(std::vector<server::Sending> greetings) {
         std::vector<server::Answered> answers;
         for (const server::Sending& greeting : greetings) {
             auto door = parse_door(greeting.address, Ports(options_.port_base).door);
-            const auto address = door ? resolve(door->host) : tl::unexpected(door.error());
+            const auto address = door ? resolve(door->host) : std::unexpected(door.error());
             if (!address) continue;
             DoorClient client(layout_, self, std::nullopt);
             const auto answer = client.post({*address, door->port}, batch_path,

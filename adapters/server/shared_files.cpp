@@ -49,7 +49,7 @@ Result<void> write_config(
         if (after) return {};
         if (after.error().kind != FailureKind::refused || !reply.state ||
             attempt == change_attempts_max)
-            return tl::unexpected(after.error());
+            return std::unexpected(after.error());
         state = *reply.state;
     }
 }

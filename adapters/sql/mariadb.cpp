@@ -211,7 +211,7 @@ class MariaDb final : public Connection {
         void operator()(MYSQL_RES* rows) const { mysql_free_result(rows); }
     };
 
-    tl::unexpected<Failure> failure() const {
+    std::unexpected<Failure> failure() const {
         const unsigned code = mysql_errno(connection_.get());
         const std::string what = mysql_error(connection_.get());
         if (code == no_trigger)

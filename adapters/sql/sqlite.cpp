@@ -124,7 +124,7 @@ class Sqlite final : public Connection {
         return ::stat(file_.c_str(), &now) == 0 ? now.st_ino : 0;
     }
 
-    tl::unexpected<Failure> failure() const {
+    std::unexpected<Failure> failure() const {
         return refused(sqlite3_errmsg(database_.get()), file_);
     }
 

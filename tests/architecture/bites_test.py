@@ -144,7 +144,7 @@ class Symbols(Folder):
     def library(self, body):
         unit = self.write("unit.cpp", body)
         made = self.folder / "unit.o"
-        subprocess.run([*COMPILER, "-std=c++20", "-O1", "-c", unit, "-o", made], check=True)
+        subprocess.run([*COMPILER, "-std=c++23", "-O1", "-c", unit, "-o", made], check=True)
         library = self.folder / "libunit.a"
         subprocess.run(["ar", "rc", library, made], check=True)
         return str(library)

@@ -48,7 +48,7 @@ def complaint(root, compiler, header):
         unit = Path(folder) / "alone.cpp"
         unit.write_text(f'#include "{header}"\n')
         done = subprocess.run(
-            [*compiler, "-std=c++20", "-fsyntax-only", "-Wall", "-Wextra", f"-I{root}", str(unit)],
+            [*compiler, "-std=c++23", "-fsyntax-only", "-Wall", "-Wextra", f"-I{root}", str(unit)],
             capture_output=True, text=True, check=False,
         )
         return done.stderr if done.returncode else ""

@@ -131,8 +131,8 @@ class Release(unittest.TestCase):
     def test_the_package_depends_only_on_what_debian_12_and_13_both_have(self):
         depends = run("dpkg-deb", "--field", self.file("quorate_*.deb"), "Depends")
         self.assertCountEqual([one.split()[0] for one in depends.split(",")],
-                              ["libbz2-1.0", "libc6", "libcurl4", "libexpat1", "libgcc-s1", "liblz4-1", "libmariadb3",
-                               "libpq5", "libsnappy1v5", "libssl3", "libstdc++6", "libzstd1", "zlib1g"],
+                              ["libbz2-1.0", "libc6", "libcurl4", "libexpat1", "liblz4-1", "libmariadb3",
+                               "libpq5", "libsnappy1v5", "libssl3", "libzstd1", "zlib1g"],
                               "run tools/try-release for both before you change this list")
 
     def test_the_rpm_package_passes_rpmlint(self):

@@ -222,7 +222,7 @@ class MoodyStore final : public store::ObjectStore {
     Mood mood = Mood::well;
 
   private:
-    static tl::unexpected<Failure> away() { return unavailable("does not answer", "the store"); }
+    static std::unexpected<Failure> away() { return unavailable("does not answer", "the store"); }
 
     struct Writing final : store::Upload {
         Writing(MoodyStore& store, std::unique_ptr<store::Upload> real)

@@ -53,22 +53,22 @@ FailureCause cause_of_exit_code(int code) {
 }
 
 int conclude(const Result<int>& status) {
-    return status ? *status : exit_code_of(printed_now(status.error()).value().cause);
+    return status ? *status : exit_code_of(printed_now(status.error()).error().cause);
 }
 
 int conclude(const Result<void>& done) {
-    return done ? 0 : conclude(Result<int>(tl::unexpected(done.error())));
+    return done ? 0 : conclude(Result<int>(std::unexpected(done.error())));
 }
 
 void warn(const std::string& line) {
     std::cerr << "quorate: warning: " + with_names(without_line_ends(line)) + "\n" << std::flush;
 }
 
-tl::unexpected<Failure> from_cluster(Failure failure) {
-    return tl::unexpected(from_cluster(Result<void>(tl::unexpected(std::move(failure)))).error());
+std::unexpected<Failure> from_cluster(Failure failure) {
+    return std::unexpected(from_cluster(Result<void>(std::unexpected(std::move(failure)))).error());
 }
 
-tl::unexpected<Failure> printed_now(const Failure& failure) {
+std::unexpected<Failure> printed_now(const Failure& failure) {
     if (const std::string line = text_of(failure); !line.empty())
         std::cerr << "quorate: " << with_names(line) << std::endl;
     return already_printed(failure.cause);

@@ -22,7 +22,7 @@ int conclude(const Result<void>& done);
 
 void warn(const std::string& line);
 
-inline tl::unexpected<Failure> bad_input(std::string what, std::string where = "") {
+inline std::unexpected<Failure> bad_input(std::string what, std::string where = "") {
     return failure_of(FailureCause::input, std::move(what), std::move(where));
 }
 template <class T>
@@ -42,14 +42,16 @@ template <class T>
 Result<T> from_cluster(Result<T> result) {
     return with_cause_by_kind(FailureCause::refusal, FailureCause::unreachable, std::move(result));
 }
-tl::unexpected<Failure> from_cluster(Failure failure);
+std::unexpected<Failure> from_cluster(Failure failure);
 
 // For a verb whose output has said what is wrong: only the exit code is left to set.
-inline tl::unexpected<Failure> already_printed(FailureCause cause) { return failure_of(cause, ""); }
+inline std::unexpected<Failure> already_printed(FailureCause cause) {
+    return failure_of(cause, "");
+}
 // Prints the failure before the lines or the cleanup that follow it. Returns already_printed().
-tl::unexpected<Failure> printed_now(const Failure& failure);
-inline tl::unexpected<Failure> printed_now(FailureCause cause, std::string what) {
-    return printed_now(failure_of(cause, std::move(what)).value());
+std::unexpected<Failure> printed_now(const Failure& failure);
+inline std::unexpected<Failure> printed_now(FailureCause cause, std::string what) {
+    return printed_now(failure_of(cause, std::move(what)).error());
 }
 
 }  // namespace quorate::cli

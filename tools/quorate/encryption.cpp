@@ -42,7 +42,7 @@ Result<void> check_plain_backup_goes_on(const std::string& store, const Lineage&
     const auto opened = QUORATE_TRY(as_input(store::open_store(store)));
     const auto listed = backup::list_snapshots(*opened);
     if (!listed && listed.error().kind != FailureKind::refused)
-        return tl::unexpected(listed.error());
+        return std::unexpected(listed.error());
     // A key that may only write shows no earlier backup.
     const auto snapshots = listed ? listed->snapshots : std::vector<backup::Manifest>();
     const auto newest = std::find_if(snapshots.rbegin(), snapshots.rend(), [&](const auto& one) {

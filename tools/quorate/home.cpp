@@ -82,11 +82,11 @@ std::string hint_at_server(const machine::Layout& layout) {
     return "; for the server of this machine, add --dir " + as_word(installed);
 }
 
-tl::unexpected<Failure> is_down(std::string what, std::string where) {
-    return from_cluster(unavailable(std::move(what), std::move(where)).value());
+std::unexpected<Failure> is_down(std::string what, std::string where) {
+    return from_cluster(unavailable(std::move(what), std::move(where)).error());
 }
 
-tl::unexpected<Failure> not_rejoined(const machine::Layout& layout) {
+std::unexpected<Failure> not_rejoined(const machine::Layout& layout) {
     const auto adopted = adopted_units().value_or(std::vector<std::string>());
     return unavailable(
         "is empty: this server has not joined again yet; if its disk is not mounted, mount it. See "
@@ -153,7 +153,7 @@ Result<void> must_be_home(const machine::Layout& layout) {
         return bad_input("this server was removed from its cluster; run the command on another one",
                          layout.root());
     if (awaits_rejoining(layout))
-        return failure_of(FailureCause::input, not_rejoined(layout).value());
+        return failure_of(FailureCause::input, not_rejoined(layout).error());
     QUORATE_TRY(must_be_converted(layout));
     if (std::filesystem::exists(layout.setup(), error) || has_server(layout) || is_pod(layout))
         return {};
@@ -221,7 +221,7 @@ Result<void> must_be_a_server(const machine::Layout& layout) {
             layout.home());
     if (has_server(layout)) return {};
     if (awaits_rejoining(layout))
-        return failure_of(FailureCause::input, not_rejoined(layout).value());
+        return failure_of(FailureCause::input, not_rejoined(layout).error());
     const std::string hint = hint_at_server(layout);
     return bad_input(
         "is not the directory of a server" + (hint.empty() ? ", and no server is installed" : hint),

@@ -214,7 +214,7 @@ void Real::restore_from_database(std::uint8_t o) {
     std::optional<ChildExit> exit;
     auto child = process::Child::spawn(loop_, std::move(spec),
                                        [&exit](const ChildExit& how) { exit = how; });
-    if (!child) return note(tl::unexpected(child.error()));
+    if (!child) return note(std::unexpected(child.error()));
     while (!exit)
         loop_.run_one(seconds(1));
     if (exit->status != 0 || exit->signal != 0)

@@ -23,7 +23,7 @@ struct File {
 };
 
 // Names the line of the path, or of the nearest key above it that has a line.
-tl::unexpected<Failure> refused_at(const File& file, const Path& path, const std::string& what) {
+std::unexpected<Failure> refused_at(const File& file, const Path& path, const std::string& what) {
     const auto& lines = file.document.lines;
     Path near = path;
     while (!near.empty() && !lines.contains(near))
@@ -118,7 +118,7 @@ Result<agent::Choices> read_choices(const File& file) {
     if (const auto together = agent::check_together(choices); !together)
         return refused_at(file, path, together.error().what);
     auto arguments = read_extra_arguments(file);
-    if (!arguments) return tl::unexpected(arguments.error());
+    if (!arguments) return std::unexpected(arguments.error());
     choices.etcd_arguments = *std::move(arguments);
     const Path count_path = embedded_etcd + ".snapshotCount";
     const auto count = value_or(file, count_path, std::int64_t{0});
@@ -162,7 +162,7 @@ Result<Config> config_of(const File& file) {
         return refused_at(file, problem->path, problem->what);
     const auto store = QUORATE_TRY(read_store(file));
     auto choices = read_choices(file);
-    if (!choices) return tl::unexpected(choices.error());
+    if (!choices) return std::unexpected(choices.error());
     Config config;
     config.store = store;
     config.replicas = value_or(file, stateful_set + ".highAvailability.replicas", std::uint32_t{1});
@@ -194,7 +194,7 @@ std::string_view name_of(Store store) {
 Result<Config> parse_config(std::string_view text, std::string_view where) {
     const auto read = [&]() -> Result<Config> {
         auto document = parse_yaml(text, where);
-        if (!document) return tl::unexpected(document.error());
+        if (!document) return std::unexpected(document.error());
         try {
             return config_of({std::string(where), *std::move(document)});
         } catch (const std::exception& error) {

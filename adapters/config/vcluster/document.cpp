@@ -154,7 +154,7 @@ Result<Document> parse_yaml(std::string_view text, std::string_view where) {
     if (!root.IsMap()) return refused("is not a mapping of keys to values", std::string(where));
     Reading reading{where, {}};
     auto value = value_of(reading, root, {});
-    if (!value) return tl::unexpected(value.error());
+    if (!value) return std::unexpected(value.error());
     reading.document.value = *std::move(value);
     return std::move(reading.document);
 }

@@ -44,8 +44,8 @@ struct FormerVolume {
     Epoch epoch() const { return report.identity ? report.identity->epoch : Epoch{}; }
 };
 
-tl::unexpected<Failure> cannot_convert(FailureCause cause, const std::string& why,
-                                       const machine::Layout& former) {
+std::unexpected<Failure> cannot_convert(FailureCause cause, const std::string& why,
+                                        const machine::Layout& former) {
     return failure_of(cause, "has format 1, and cannot be converted: " + why, former.root());
 }
 

@@ -39,7 +39,7 @@ Result<void> fetch_credentials(kube::ObjectCache& cache, const kube::Names& name
     const bool has_copy =
         !agent::read_credentials(pod_credentials_dir).value_or(agent::Variables()).empty();
     if (has_copy && data.error().kind != FailureKind::refused) return {};
-    return tl::unexpected(data.error());
+    return std::unexpected(data.error());
 }
 
 // The backup's pod gets a client certificate, and never the CA's key. It has the agents' name,

@@ -103,7 +103,7 @@ bool cluster_may_be_founded(RecordStore& store, const kube::Client& client,
         const kube::Resource record = kube::record_of(names);
         const auto found = QUORATE_TRY(client.get(record, kube::Read::quorum, seconds(10)));
         if (found.ok() || found.status == 404) return found.ok();
-        return tl::unexpected(kube::failure_of(found, record));
+        return std::unexpected(kube::failure_of(found, record));
     });
 }
 
@@ -121,7 +121,7 @@ Result<void> check_empty_beginning(const std::function<bool()>& is_new) {
         std::nullopt, backup::helm_upgrade_for(upgrade.line, backups));
 }
 
-tl::unexpected<Failure> refusal_of_used_beginning(const kube::Names& names) {
+std::unexpected<Failure> refusal_of_used_beginning(const kube::Names& names) {
     return refused(
         "is not restored again, because the cluster has had data since it was set; to go back to a "
         "backup, run kubectl quorate restore plan " +
@@ -150,7 +150,7 @@ bool beginning_has_been_used(const agent::AgentConfig& agent, RecordStore& store
         const auto use = QUORATE_TRY(read_beginning_use(client, names));
         if (!beginning_is_used(use, {beginning_digest(), record->lineage, record->epoch}))
             return false;
-        warn(text_of(refusal_of_used_beginning(names).value()));
+        warn(text_of(refusal_of_used_beginning(names).error()));
         return true;
     });
 }
@@ -201,7 +201,7 @@ Result<void> restore_identity(const agent::AgentConfig& agent, RecordStore& stor
                 source.place);
         if (!former) {
             QUORATE_TRY(check_is_chosen_in_values(source));
-            return tl::unexpected(with_values_of_begin_from(former.error()));
+            return std::unexpected(with_values_of_begin_from(former.error()));
         }
         if (!*former) {
             warn(source.place + ": holds no CA and no Secrets of this cluster; none is created");
@@ -248,8 +248,8 @@ Result<void> check_deployed_etcd(const agent::AgentConfig& agent, RecordStore& s
     if (claim.name.empty() || !volume_is_empty(agent)) return {};
     const auto answer = client.get(claim, kube::Read::quorum, seconds(10));
     if ((answer && answer->status == 404) || cluster_is_founded(store, warn)) return {};
-    if (!answer) return tl::unexpected(answer.error());
-    if (!answer->ok()) return tl::unexpected(kube::failure_of(*answer, claim));
+    if (!answer) return std::unexpected(answer.error());
+    if (!answer->ok()) return std::unexpected(kube::failure_of(*answer, claim));
     if (vcluster_volume())
         return refused(
             "has the data of the deployed etcd, and this etcd would start empty; go back with helm "
@@ -288,7 +288,7 @@ Result<void> fetch_beginning(const std::filesystem::path& config, const agent::S
         source.is_adopted = job.seed.is_adopted;
         const auto title = stage_source(staging, job.seed.volume, source, Revision{}, warn);
         if (!title) QUORATE_TRY(check_is_chosen_in_values(source));
-        if (!title) return tl::unexpected(with_values_of_begin_from(title.error()));
+        if (!title) return std::unexpected(with_values_of_begin_from(title.error()));
         warn("no volume has data; starting from snapshot " + *title);
         return {};
     });

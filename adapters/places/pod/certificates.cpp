@@ -56,9 +56,10 @@ agent::CertificatesSpec certificates_of(const Pod& pod,
         const auto kept = kube::ensure_ca(*client, names, dir, secret_call_deadline, cache.get());
         QUORATE_TRY(renew());
         // Without the API server, the files on the volume stay in use.
-        if (!kept && kept.error().kind == FailureKind::refused) return tl::unexpected(kept.error());
+        if (!kept && kept.error().kind == FailureKind::refused)
+            return std::unexpected(kept.error());
         if (kept == kube::CaPlace::only_on_volumes)
-            return tl::unexpected(kube::missing_secret(kube::ca_secret_of(names)));
+            return std::unexpected(kube::missing_secret(kube::ca_secret_of(names)));
         return {};
     };
     return certificates;
@@ -70,7 +71,8 @@ Result<void> await_certificates(const kube::Client& client, const Pod& pod,
     for (std::string last_printed;;) {
         auto ca = kube::ensure_ca(client, pod.names, wanted.dir);
         if (ca) return wanted.renew();
-        if (ca.error().kind == FailureKind::refused || in_vain()) return tl::unexpected(ca.error());
+        if (ca.error().kind == FailureKind::refused || in_vain())
+            return std::unexpected(ca.error());
         // Without a CA nothing can be started, so nothing is lost by waiting.
         const std::string line = text_of(ca.error());
         if (std::exchange(last_printed, line) != line) warn(line + "; retrying");

@@ -152,7 +152,7 @@ Result<void> remove_former_objects(const kube::Client& client, const Pod& pod,
     return unavailable("or the record is still being deleted", to_text(kube::ca_secret_of(names)));
 }
 
-tl::unexpected<Failure> question_about_former_data(const kube::Names& names) {
+std::unexpected<Failure> question_about_former_data(const kube::Names& names) {
     const std::string command = "kubectl --namespace " + names.space +
                                 " annotate --overwrite statefulset " + names.statefulset + " " +
                                 choice_key + "=";

@@ -377,7 +377,7 @@ Result<bool> PodMigration::advance() {
     };
     StagedBeginning target(seed_, *store_, state, warn_);
     if (auto ended = run_migration_tasks(files, state, {{}, state.phase}, open, target); !ended)
-        return tl::unexpected(with_chart_value(ended.error(), "quorate.deployedEtcd.acceptLoss"));
+        return std::unexpected(with_chart_value(ended.error(), "quorate.deployedEtcd.acceptLoss"));
     if (state.phase != MigrationPhase::done) return true;
     QUORATE_TRY(finish());
     return false;

@@ -33,7 +33,7 @@ Result<std::optional<DeployedEtcd>> deployed_etcd(const vcluster::Config& config
     const auto members =
         required_variable("QUORATE_DEPLOYED_ETCD",
                           "set it to the URLs of the deployed etcd's members, as the chart does");
-    if (!members) return tl::unexpected(members.error());
+    if (!members) return std::unexpected(members.error());
     DeployedEtcd deployed;
     std::istringstream urls(*members);
     for (std::string url; std::getline(urls, url, ',');)

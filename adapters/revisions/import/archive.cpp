@@ -46,11 +46,11 @@ constexpr std::string_view sqlite_log_magic = "\x37\x7F\x06";  // and a byte for
 constexpr std::string_view bbolt_magic = "\xED\xDA\x0C\xED";
 
 // Of a backup, which has its name added.
-tl::unexpected<Failure> damaged(const std::string& what) { return refused(what, ""); }
+std::unexpected<Failure> damaged(const std::string& what) { return refused(what, ""); }
 
 // A full disk says nothing about the backup.
-tl::unexpected<Failure> damaged(const Failure& why, const std::string& what) {
-    return why.kind == FailureKind::unavailable ? tl::unexpected(why)
+std::unexpected<Failure> damaged(const Failure& why, const std::string& what) {
+    return why.kind == FailureKind::unavailable ? std::unexpected(why)
                                                 : failure_of(why.cause, what + why.what);
 }
 
@@ -292,7 +292,7 @@ class Encrypted final : public Reader {
             auto started = store::ProgramFilter::start_decryption(
                 search_.how.private_key,
                 [this](std::string_view plain) { return content_.write(plain); });
-            if (!started) return tl::unexpected(started.error());
+            if (!started) return std::unexpected(started.error());
             age_ = std::move(*started);
         }
         return age_->write(bytes);
@@ -455,7 +455,7 @@ Result<void> leave_out(const std::set<std::string>& keys, const fs::path& snapsh
         else if (!keys.contains(std::string(user_key(record.value))))
             writer.add(record.key, record.value);
     });
-    if (!walked) return tl::unexpected(walked.error());
+    if (!walked) return std::unexpected(walked.error());
     return writer.finish();
 }
 
@@ -549,7 +549,7 @@ Result<Unpacked> unpack_backup(const fs::path& backup, const fs::path& to, const
     if (where.empty()) return failure_of(failure.cause, failure.what, backup);
     if (where == "tar" || where == "zip" || where == "zlib" || where == "zstd")
         return failure_of(failure.cause, "is damaged: " + failure.what, backup);
-    return tl::unexpected(failure);
+    return std::unexpected(failure);
 }
 
 Result<void> unpack_snapshot(const fs::path& backup, const fs::path& to,

@@ -92,7 +92,7 @@ Result<std::string> read_text(store::ObjectStore& store, const std::string& obje
     if (read && inflater) read = inflater->finish();
     if (!read && read.error().kind == FailureKind::refused)
         return refused("is damaged: " + read.error().what, object);
-    if (!read) return tl::unexpected(read.error());
+    if (!read) return std::unexpected(read.error());
     Sha256 hash;
     const std::size_t size = text.size() - std::min(text.size(), sha256_size);
     hash.add(std::string_view(text).substr(0, size));
@@ -222,8 +222,8 @@ Result<void> download(store::ObjectStore& store, const std::string& object, cons
 }
 
 // A full disk says nothing about the object.
-tl::unexpected<Failure> damaged_object(const Failure& why, const std::string& object) {
-    return why.kind == FailureKind::refused ? refused(why.what, object) : tl::unexpected(why);
+std::unexpected<Failure> damaged_object(const Failure& why, const std::string& object) {
+    return why.kind == FailureKind::refused ? refused(why.what, object) : std::unexpected(why);
 }
 
 Result<FromDeltas> merged(store::ObjectStore& store, const Part& full,

@@ -30,16 +30,16 @@ class KineWriter {
         written_.revision = content.revision;
         newest_id_ = content.revision.value;
         auto done = disk::walk_db(snapshot, [&](const disk::DbRecord& record) { look_at(record); });
-        if (!done) return tl::unexpected(done.error());
+        if (!done) return std::unexpected(done.error());
         run(kine_table);
         run("BEGIN");
         // Watches can go on from the newest revision. This row holds it also when it was a
         // deletion.
         insert({.id = ++newest_id_, .name = kine_compact_row, .before = written_.revision.value});
         done = disk::walk_db(snapshot, [&](const disk::DbRecord& record) { take(record); });
-        if (!done) return tl::unexpected(done.error());
+        if (!done) return std::unexpected(done.error());
         run("COMMIT");
-        if (!result_) return tl::unexpected(result_.error());
+        if (!result_) return std::unexpected(result_.error());
         return std::move(written_);
     }
 

@@ -43,7 +43,7 @@ class UnpackedSize {
     // With less, an agent deletes data that was set aside (core/rules/former_data.hpp).
     static constexpr std::uint64_t kept_free = 160 << 20;
 
-    tl::unexpected<Failure> too_large() const {
+    std::unexpected<Failure> too_large() const {
         return failure_of(FailureCause::input,
                           "unpacks to more than " + std::to_string(size_max_ >> 20) +
                               " MiB; if the database is really so large, " + how_to_raise_quota,

@@ -25,7 +25,7 @@ constexpr std::string_view failure_type = "text/plain; charset=utf-8; cause=";
 
 Result<std::string> answer_in(Result<http::Response> response, const std::string& where) {
     if (!response)
-        return tl::unexpected(Failure{response.error().kind, response.error().what, where});
+        return std::unexpected(Failure{response.error().kind, response.error().what, where});
     if (response->status == 200) return std::move(response->body);
     const std::string text = without_line_ends(response->body.substr(0, refusal_size_max));
     const std::string type = response->header("Content-Type");

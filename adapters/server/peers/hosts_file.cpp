@@ -71,7 +71,7 @@ void put_hosts_file_first(const std::filesystem::path& copy) {
         ::mount(copy.c_str(), system_nsswitch, nullptr, MS_BIND, nullptr);
 }
 
-tl::unexpected<Failure> cannot_mount(int error) {
+std::unexpected<Failure> cannot_mount(int error) {
     return refused(std::string("cannot be replaced for etcd alone (") + std::strerror(error) +
                        "); run as root, or use quorate server install. In a container, add "
                        "--hosts-file /etc/hosts",

@@ -267,7 +267,7 @@ Result<void> write_membership(const Membership& membership) {
     // A damaged file is replaced, and one of a newer format is not.
     if (const auto before = read_membership(config_dir);
         !before && before.error().cause == FailureCause::input)
-        return tl::unexpected(before.error());
+        return std::unexpected(before.error());
     return rewrite_file<Membership>(membership_file(config_dir),
                                     with_number(encoded(membership), formats::config_directory));
 }

@@ -195,7 +195,7 @@ Result<void> check_backup_store(const BackupPlan& plan) {
                 "--identity PRIVATE-KEY-FILE",
                 plan.settings.store);
         if (!listed && listed.error().kind == FailureKind::unavailable)
-            return tl::unexpected(listed.error());
+            return std::unexpected(listed.error());
     }
     return store::check_store(*opened, store::StoreUse::continuous_backup);
 }
@@ -206,7 +206,7 @@ bool has_own_snapshots(const Layout& layout, const BackupPlan& plan) {
     if (!key) return false;  // the cluster is yet to be founded
     const ScopedVariables variables = with_variables_of(plan);
     const auto opened = store::open_store(plan.settings.store);
-    const auto listed = opened ? backup::list_snapshots(**opened) : tl::unexpected(opened.error());
+    const auto listed = opened ? backup::list_snapshots(**opened) : std::unexpected(opened.error());
     return !listed || std::ranges::count(listed->snapshots, *key, &backup::Manifest::signer) > 0;
 }
 
@@ -303,7 +303,7 @@ Result<BackupPlan> plan_backup(const Layout& layout, const BackupChange& change,
         const Variables earlier = all_variables_of(before);
         if (must_work || (!earlier.empty() && all_variables_of(plan) != earlier))
             if (auto works = check_backup_store(plan); !works) {
-                if (must_work) return tl::unexpected(works.error());
+                if (must_work) return std::unexpected(works.error());
                 warn(text_of(works.error()) + "; the backup keeps the variables that it remembers");
                 settings.environment = before.settings.environment;
                 plan.credentials = before.credentials;

@@ -124,7 +124,7 @@ Result<Start> choose_generation(agent::AgentConfig& config, const Layout& layout
         is_lock_out(rollout) && (start || start.error().kind != FailureKind::refused);
     if (start && !tries_again && is_on_trial(config, layout))
         if (auto counted = count_start(layout, generation.id, config.self); !counted)
-            start = tl::unexpected(counted.error());
+            start = std::unexpected(counted.error());
     if (start || generation.id == OperationId{}) return start;
     // The generation of a rollout that has ended is gone, and that is no failure.
     if (rollout.id == generation.id && !tries_again)

@@ -235,7 +235,7 @@ struct TwoAtOnce : SetAsideTest {
         }
     }
     static Result<void> succeeded(const Result<std::vector<FormerFolder>>& result) {
-        if (!result) return tl::unexpected(result.error());
+        if (!result) return std::unexpected(result.error());
         return {};
     }
 

@@ -24,10 +24,10 @@ class SnapshotFileTest : public testing::Test {
     // Writes `stream` in pieces of `step` bytes and finishes.
     Result<Bytes> write(const std::string& stream, std::size_t step) {
         auto file = SnapshotFile::create(target);
-        if (!file) return tl::unexpected(file.error());
+        if (!file) return std::unexpected(file.error());
         for (std::size_t at = 0; at < stream.size(); at += step) {
             if (auto done = (*file)->append(stream.substr(at, step)); !done)
-                return tl::unexpected(done.error());
+                return std::unexpected(done.error());
         }
         return (*file)->finish();
     }

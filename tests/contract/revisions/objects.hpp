@@ -21,7 +21,7 @@ inline const std::string large = [] {
 
 inline Result<void> put(ObjectStore& store, const std::string& name, const std::string& bytes) {
     auto upload = store.create(name);
-    if (!upload) return tl::unexpected(upload.error());
+    if (!upload) return std::unexpected(upload.error());
     if (auto written = (*upload)->write(bytes); !written) return written;
     return (*upload)->finish();
 }

@@ -33,8 +33,8 @@ Result<std::string> unpacked(const std::string& bytes, std::size_t piece) {
     Unpacker unpacker(into(text));
     for (std::size_t at = 0; at < bytes.size(); at += piece)
         if (auto taken = unpacker.write(std::string_view(bytes).substr(at, piece)); !taken)
-            return tl::unexpected(taken.error());
-    if (auto whole = unpacker.finish(); !whole) return tl::unexpected(whole.error());
+            return std::unexpected(taken.error());
+    if (auto whole = unpacker.finish(); !whole) return std::unexpected(whole.error());
     return text;
 }
 

@@ -569,7 +569,7 @@ struct SignedTail : Tail {
     Result<std::string> fetch_newest() {
         const auto point = find({});
         return point ? fetch_point(*store, *point, dir / "x.db", {})
-                     : tl::unexpected(point.error());
+                     : std::unexpected(point.error());
     }
 
     const Origin origin{Lineage{"0c6e"}, Epoch{1}, "a", "3"};

@@ -125,7 +125,7 @@ class MemberAdoption {
         return give_data_directory(layout_, plan.user);
     }
 
-    tl::unexpected<Failure> needs_join_token() const {
+    std::unexpected<Failure> needs_join_token() const {
         return refused(
             "another member is adopted, or is being adopted; add --token with the "
             "token that sudo quorate token create prints there",

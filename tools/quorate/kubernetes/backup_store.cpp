@@ -70,7 +70,7 @@ Result<std::optional<Pod>> pod_with_store(const Cluster& cluster, const std::str
     if (place == backup::local_backup_in_pods) return pod_with_local_backup(cluster);
     const auto settings = backup_settings_of(cluster);
     const bool names_a_pod = place.starts_with(store::in_pod);
-    if (!settings && !names_a_pod) return tl::unexpected(settings.error());
+    if (!settings && !names_a_pod) return std::unexpected(settings.error());
     const agent::BackupSettings backup = settings.value_or(agent::BackupSettings());
     const bool is_the_backup = directory_of_store(backup.store) == directory_of_store(place);
     if (is_the_backup && !backup.pod.empty()) return pod_of_backup(cluster);

@@ -135,7 +135,7 @@ Result<Json> read_nodes(const Cluster& cluster) {
     const auto nodes = cluster.get({"nodes"});
     if (nodes) return field(*nodes, "/items");
     if (is_forbidden(cluster, "list", "nodes", "")) return Json::array();
-    return tl::unexpected(nodes.error());
+    return std::unexpected(nodes.error());
 }
 
 NodeLabels labels_in(const Json& object) {

@@ -96,8 +96,8 @@ MigrationReport report_of(const machine::Layout& layout, const OthersMigration& 
     return report;
 }
 
-tl::unexpected<Failure> kept_elsewhere(const machine::Layout& layout, const OthersMigration& other,
-                                       const std::string& verb) {
+std::unexpected<Failure> kept_elsewhere(const machine::Layout& layout, const OthersMigration& other,
+                                        const std::string& verb) {
     const MigrationReport report = report_of(layout, other);
     const std::string subject = "the migration from " + other.claim.source;
     if (other.keeper == OthersMigration::Keeper::answers)

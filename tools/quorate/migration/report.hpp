@@ -35,8 +35,8 @@ std::string migrate_command(const machine::Layout& layout, const std::string& ve
 // The report on a migration that another server keeps, also after it is done.
 MigrationReport report_of(const machine::Layout& layout, const OthersMigration& other);
 // Refused, with the server on which to type this verb, or with the way on without that server.
-tl::unexpected<Failure> kept_elsewhere(const machine::Layout& layout, const OthersMigration& other,
-                                       const std::string& verb);
+std::unexpected<Failure> kept_elsewhere(const machine::Layout& layout, const OthersMigration& other,
+                                        const std::string& verb);
 std::string command_to_reopen(const std::string& source);
 std::string command_to_finish(const machine::Layout& layout,
                               const migration::MigrationState& state);

@@ -88,7 +88,7 @@ class KubectlRestores final : public Restores {
         if (reply.empty()) return {};
         Failure failure = questions::failure_in_reply(reply);
         failure.where = pod.name;  // instead of a path inside of it
-        return tl::unexpected(failure);
+        return std::unexpected(failure);
     }
 
   private:

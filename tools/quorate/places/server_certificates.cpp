@@ -134,7 +134,7 @@ class CaDirectory final : public CaStore {
         return shown_safely(text) + ".\n";
     }
 
-    static tl::unexpected<Failure> refusal(const std::string& why) {
+    static std::unexpected<Failure> refusal(const std::string& why) {
         return failure_of(FailureCause::refusal, "nothing was changed: " + why);
     }
 

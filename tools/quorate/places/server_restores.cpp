@@ -102,9 +102,9 @@ class ServerRestores final : public Restores {
         const disk::Volume volume{layout_.of_replica(place.seed).replica(place.seed)};
         const auto staging = agent::Staging::begin_upload(volume, id);
         const auto staged = staging ? stage_source(*staging, volume, source, plan.served, warn)
-                                    : tl::unexpected(staging.error());
+                                    : std::unexpected(staging.error());
         if (staged) return {};
-        return tl::unexpected(agent::as_failure_of_upload(staged.error(), volume));
+        return std::unexpected(agent::as_failure_of_upload(staged.error(), volume));
     }
 
   private:

@@ -35,7 +35,7 @@ Result<Json> list_of_owners_etcd(const Cluster& cluster) {
     const auto answer = member.client->members(Freshness::linearizable, seconds(5));
     const auto* list = std::get_if<MemberList>(&answer);
     if (list == nullptr)
-        return tl::unexpected(in_time(cluster, {{}, "context deadline exceeded", cluster.name()}));
+        return std::unexpected(in_time(cluster, {{}, "context deadline exceeded", cluster.name()}));
     Json members = Json::array();
     for (const ListedMember& one : list->members)
         members.push_back({{"ID", one.id.value},
@@ -59,7 +59,7 @@ Result<Json> list_of(const Cluster& cluster) {
             last = in_time(cluster, text.error());
         }
     }
-    return tl::unexpected(last);
+    return std::unexpected(last);
 }
 
 struct MembersArguments : CommonArguments {

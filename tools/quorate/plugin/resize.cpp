@@ -167,7 +167,7 @@ class Resize {
     // The chart sets the same variable, so the next helm upgrade restarts nothing.
     Result<void> restart_pods() const {
         auto now = cluster_.statefulset_now();
-        if (!now) return tl::unexpected(now.error());
+        if (!now) return std::unexpected(now.error());
         const Json* claim = data_template_in(*now);
         if (claim == nullptr)
             return failure_of(FailureCause::other, "the StatefulSet was deleted in the meantime");

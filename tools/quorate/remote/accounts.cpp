@@ -39,7 +39,7 @@ Result<void> fetch_account(const Remote& target, const Replica& replica, Account
 void Accounts::read(const std::filesystem::path& journal) {
     const auto source = questions::open_source(journal);
     const Result<void> done =
-        source ? read_account(**source, journal, *this) : tl::unexpected(source.error());
+        source ? read_account(**source, journal, *this) : std::unexpected(source.error());
     if (!done) notes.push_back("Left out: " + text_of(done.error()));
 }
 

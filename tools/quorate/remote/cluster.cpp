@@ -135,7 +135,7 @@ Result<Cluster> Cluster::find(const CommonArguments& arguments, Among among) {
     if (!listed && listed.error().kind == FailureKind::refused &&
         listed.error().where == cluster.kubectl_.front())
         return failure_of(FailureCause::input, listed.error());  // kubectl cannot be run
-    if (!listed) return tl::unexpected(listed.error());
+    if (!listed) return std::unexpected(listed.error());
     const Json& all = (*listed)["items"];
     std::optional<Json> found;
     for (const Json& one : all)
@@ -236,8 +236,8 @@ Result<std::string> output_of(Result<Ran> ran, const std::string& where) {
     return std::move(ran->out);
 }
 
-tl::unexpected<Failure> no_answer(const std::string& why, const Pod& pod) {
-    return from_cluster(unavailable(why, pod.name).value());
+std::unexpected<Failure> no_answer(const std::string& why, const Pod& pod) {
+    return from_cluster(unavailable(why, pod.name).error());
 }
 
 Result<void> check_runs_quorate(const Pod& pod) {
@@ -256,7 +256,7 @@ Result<void> check_runs_quorate(const Pod& pod) {
 Failure why_line_ended(const std::string& errors, const std::string& pod) {
     const auto code = exit_in(errors);
     if (!code || cause_of_exit_code(*code) != FailureCause::input)
-        return from_cluster(failure_in(errors, pod)).value();
+        return from_cluster(failure_in(errors, pod)).error();
     return {FailureKind::refused,
             "its release of Quorate does not know this question; use the same release as the pods",
             pod, FailureCause::unsupported};
@@ -330,7 +330,7 @@ Failure Cluster::become(const Pod& pod, const Words& command, const std::string&
         const FileDescriptor memory(::memfd_create("input", MFD_CLOEXEC));
         if (::pwrite(memory.get(), input.data(), input.size(), 0) != std::ssize(input) ||
             ::dup2(memory.get(), STDIN_FILENO) < 0)
-            return failed("pass input to", errno, kubectl_.front()).value();
+            return failed("pass input to", errno, kubectl_.front()).error();
     }
     Words words = exec_words(pod, command, !input.empty());
     words.insert(words.begin(), kubectl_.begin(), kubectl_.end());
@@ -356,7 +356,7 @@ Result<std::string> Cluster::send(const Pod& pod, const Words& command,
     if (in.get() < 0) return failed("open", errno, file);
     const Words words = exec_command(pod, command);
     Ran ran = QUORATE_TRY(kubectl::run({.command = words, .in = in.get()}, deadline));
-    if (ran.status != 0) return tl::unexpected(failure_in(ran.err, pod.name));
+    if (ran.status != 0) return std::unexpected(failure_in(ran.err, pod.name));
     return std::move(ran.out);
 }
 
@@ -389,7 +389,7 @@ Result<Json> Cluster::scale(const Json& statefulset, std::uint32_t replicas,
         now && !now->is_null() && (*now)["metadata"]["generation"] != before["generation"])
         return failure_of(FailureCause::refusal,
                           "its StatefulSet was changed meanwhile; run this command again", name_);
-    return tl::unexpected(text.error());
+    return std::unexpected(text.error());
 }
 
 std::vector<PodReply> Cluster::ask_agents() const {

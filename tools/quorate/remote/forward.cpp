@@ -65,7 +65,7 @@ Result<std::unique_ptr<Forward>> Forward::start(std::vector<std::string> command
     forward->port_ = port_in(said);
     if (forward->port_ == 0) {
         if (said.empty()) return unavailable("timed out", "kubectl port-forward");
-        return tl::unexpected(failure_in(said, "kubectl port-forward"));
+        return std::unexpected(failure_in(said, "kubectl port-forward"));
     }
     return forward;
 }

@@ -29,9 +29,9 @@ bool is_ready(const Pod& pod) {
 Result<void> write_ca(const Cluster& cluster, const std::filesystem::path& to) {
     const std::string name = cluster.name() + "-etcd-certs";
     const auto secret = cluster.get({"secret", name});
-    if (!secret) return tl::unexpected(secret.error());
+    if (!secret) return std::unexpected(secret.error());
     const auto authority = kube::ca_in(*secret, "secret " + name);
-    if (!authority) return tl::unexpected(authority.error());
+    if (!authority) return std::unexpected(authority.error());
     if (auto written = replace_file(to / "ca.crt", authority->certificates); !written)
         return written;
     return replace_file(to / "ca.key", authority->key);
@@ -92,7 +92,7 @@ Result<ServingMember> forwarded_member(const Cluster& cluster,
     auto member = reach_member(cluster, *pod, scratch, *held);
     if (!member) return member;
     if (auto named = name_origin(cluster, member->origin); !named)
-        return tl::unexpected(named.error());
+        return std::unexpected(named.error());
     held->client = std::move(member->client);
     member->client = std::shared_ptr<etcd::Client>(held, held->client.get());
     return member;

@@ -64,7 +64,7 @@ Result<ServingMember> ready_member(Remote& target, MemberChoice choice, const fs
         tls = etcd::Tls{keys / "ca.crt", keys / "client.crt", keys / "client.key"};
     if (adopted) tls = adopted->client;
     auto client = etcd::Client::create({url, "", "", adopted ? adopted->login : std::nullopt}, tls);
-    if (!client) return tl::unexpected(client.error());
+    if (!client) return std::unexpected(client.error());
     const ClusterId timeline = (*client)->status(stall_max).cluster_id;
     return ServingMember{{*status.lineage, *status.epoch, found->name, found->etcd_version,
                           timeline, cluster.value_or(status.home)},

@@ -41,7 +41,7 @@ Result<void> submit_to_an_agent(Remote& target,
     for (Polling polling(target, handover_patience); polling.next();) {
         const auto status = target.status();
         if (!status && status.error().kind == FailureKind::refused && attempts == 0)
-            return tl::unexpected(status.error());
+            return std::unexpected(status.error());
         if (!status) continue;
         if (status->operation && has_arrived(*status->operation)) return {};
         const std::vector<Ordinal> agents = agents_to_ask(*status);
@@ -55,7 +55,7 @@ Result<void> submit_to_an_agent(Remote& target,
         silence = text_of(refusal.error());
     }
     if (attempts == 0)
-        return from_cluster(unavailable("no agent answers" + see_status, "").value());
+        return from_cluster(unavailable("no agent answers" + see_status, "").error());
     return failure_of(target.cause_of_unconfirmed_request(),
                       {FailureKind::unknown,
                        "no agent has confirmed the request (" + silence + ")" + see_status, ""});
@@ -236,7 +236,7 @@ const char* state_after_withdrawal(const Operation& operation) {
     return "restarted replicas go back to their former configuration";
 }
 
-tl::unexpected<Failure> refuse_beside(const Remote& target, const Operation& running) {
+std::unexpected<Failure> refuse_beside(const Remote& target, const Operation& running) {
     return failure_of(FailureCause::refusal, "another operation is under way: " + running.title +
                                                  "; nothing was changed. Follow it with " +
                                                  target.command("wait") + ", or cancel it with " +
@@ -248,7 +248,7 @@ Result<std::optional<Operation>> last_operation(Remote& target) {
     if (status.operation) return std::optional(status.operation->operation);
     if (status.phase == agent::Phase::unknown)
         return from_cluster(
-            unavailable("no agent answers; see " + target.command("status"), "").value());
+            unavailable("no agent answers; see " + target.command("status"), "").error());
     return std::optional<Operation>();
 }
 

@@ -36,7 +36,7 @@ Result<void> watch_operation(Remote& target, OperationId id, Span timeout);
 const char* state_after_withdrawal(const Operation& operation);
 
 // Says that this operation must end first.
-tl::unexpected<Failure> refuse_beside(const Remote& target, const Operation& running);
+std::unexpected<Failure> refuse_beside(const Remote& target, const Operation& running);
 
 // The operation of the record, also an ended one. nullopt: there has never been one.
 Result<std::optional<Operation>> last_operation(Remote& target);

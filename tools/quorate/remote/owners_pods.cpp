@@ -77,7 +77,7 @@ Result<std::filesystem::path> copy_from_secret(const Cluster& cluster, const Jso
         QUORATE_TRY(make_directory(copy.parent_path()));
         for (const std::string& key : {file.filename().string(), std::string("ca.crt")}) {
             const auto value = secret_value(secret, key);
-            if (!value && key == file.filename()) return tl::unexpected(value.error());
+            if (!value && key == file.filename()) return std::unexpected(value.error());
             if (value) QUORATE_TRY(replace_file(copy.parent_path() / key, *value));
         }
         return copy;

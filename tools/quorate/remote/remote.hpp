@@ -123,7 +123,7 @@ class Remote {
 std::filesystem::path workplace_of(const Remote& target);
 
 // The failure of a question, with the name of the replica before its place.
-tl::unexpected<Failure> failure_on(const Replica& replica, Failure failure);
+std::unexpected<Failure> failure_on(const Replica& replica, Failure failure);
 
 template <class Answer>
 struct Reply {

@@ -62,10 +62,10 @@ std::string words_for(const std::vector<Replica>& replicas) {
     return text;
 }
 
-tl::unexpected<Failure> failure_on(const Replica& replica, Failure failure) {
+std::unexpected<Failure> failure_on(const Replica& replica, Failure failure) {
     const bool names_more = !failure.where.empty() && failure.where != replica.name;
     failure.where = replica.name + (names_more ? ": " + failure.where : "");
-    return tl::unexpected(std::move(failure));
+    return std::unexpected(std::move(failure));
 }
 
 std::filesystem::path workplace_of(const Remote& target) {

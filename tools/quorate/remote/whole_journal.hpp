@@ -12,7 +12,7 @@ class WholeJournal final : public replay::Source {
         WholeJournal whole(source);
         if (source.first() == EventSeq{1}) return whole;
         auto oldest = source.snapshot(EventSeq{source.first().value - 1});
-        if (!oldest) return tl::unexpected(oldest.error());
+        if (!oldest) return std::unexpected(oldest.error());
         if (!*oldest)
             return refused("its first record is " + std::to_string(source.first().value) +
                                " and the state before that record is missing",

@@ -104,7 +104,7 @@ Result<std::vector<SeedCandidate>> with_newest_users(const Remote& target, const
                     "lacks etcd's newest users and roles, so a removed client could get in again; "
                     "plan and apply the restore on " +
                         holder + ", which has them"};
-    return tl::unexpected(check_consent({loss}, consent, "this server").error());
+    return std::unexpected(check_consent({loss}, consent, "this server").error());
 }
 
 // Another replica may not have this problem. A source that cannot be used fails everywhere.
@@ -123,7 +123,7 @@ Result<Ordinal> upload_to_seed(const Restores& restores, std::vector<SeedCandida
         const auto sent = restores.upload(one.place, id, plan);
         if (sent) return one.place.seed;
         if (!is_fault_of_volume(sent.error().cause) || &one == &candidates.back())
-            return tl::unexpected(sent.error());
+            return std::unexpected(sent.error());
         std::cout << with_names(named({one.place.seed})) << " cannot take it: " << sent.error().what
                   << std::endl;
     }

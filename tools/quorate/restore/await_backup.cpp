@@ -62,7 +62,7 @@ Result<void> await_time_in_backup(const Source& source, const ServingMember& mem
         too_old.reset();
         const auto listed = agent::list_for(**store, source);
         const auto point = listed ? agent::find_in_store(**store, *listed, source)
-                                  : tl::unexpected(listed.error());
+                                  : std::unexpected(listed.error());
         if (!point || point->complete_at >= source.moment.time || point->revision == served)
             return true;
         const auto is_own = [&](const backup::Origin& of) {

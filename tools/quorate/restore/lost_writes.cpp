@@ -42,7 +42,7 @@ Result<LostWrites> find_loss(const LossArguments& arguments, Remote& target) {
     for (const auto& [replica, answer] :
          ask_each(target, chosen_replicas(target, arguments), questions::SetAside{})) {
         if (!answer) {
-            gap = failure_on(replica, answer.error()).value();
+            gap = failure_on(replica, answer.error()).error();
             continue;
         }
         for (const LostWrites& lost : agent::lost_writes_on(replica.ordinal, answer->folders))
@@ -53,7 +53,7 @@ Result<LostWrites> find_loss(const LossArguments& arguments, Remote& target) {
         if (const auto lost = agent::lost_writes_in(status.backup, evidence);
             lost && lost->name == name)
             return *lost;
-    if (gap) return tl::unexpected(*gap);
+    if (gap) return std::unexpected(*gap);
     return bad_input(arguments.name + ": no open loss has this name; see " +
                      target.command("status"));
 }

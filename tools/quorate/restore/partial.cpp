@@ -235,11 +235,11 @@ std::string render_exact_advice(const PartialRestorePreview& preview) {
            " can undo this. If no continuous backup runs, first take a snapshot.\n";
 }
 
-tl::unexpected<Failure> fail_in_cluster(const Failure& failure, const std::string& next_step) {
+std::unexpected<Failure> fail_in_cluster(const Failure& failure, const std::string& next_step) {
     return from_cluster(Failure{failure.kind, text_of(failure) + "; " + next_step, ""});
 }
 
-tl::unexpected<Failure> fail_while_terminating(const std::string& name) {
+std::unexpected<Failure> fail_while_terminating(const std::string& name) {
     return failure_of(
         FailureCause::refusal,
         "namespace " + escaped_key(name) +

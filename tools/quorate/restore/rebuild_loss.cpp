@@ -19,7 +19,7 @@ constexpr std::chrono::seconds store_patience{15};
 Result<Revision> newest_revision_in(const std::string& place, const Lineage& lineage, Epoch epoch) {
     const auto store = QUORATE_TRY(store::open_store(place));
     const auto listed = QUORATE_TRY(backup::list_snapshots(*store));
-    if (!listed.damaged.empty()) return tl::unexpected(listed.damaged.front());
+    if (!listed.damaged.empty()) return std::unexpected(listed.damaged.front());
     const auto counts = [&](const backup::Origin& of) {
         return of.lineage == lineage && of.epoch >= epoch;
     };

@@ -61,9 +61,9 @@ std::vector<std::string> choice_words(const Source& source) {
     return words;
 }
 
-tl::unexpected<Failure> unusable(const Failure& failure) {
+std::unexpected<Failure> unusable(const Failure& failure) {
     if (failure.cause == FailureCause::needs_consent || failure.cause == FailureCause::needs_key)
-        return tl::unexpected(failure);
+        return std::unexpected(failure);
     return failure_of(
         failure.kind == FailureKind::refused ? FailureCause::snapshot : FailureCause::other,
         failure);

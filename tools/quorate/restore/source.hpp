@@ -28,6 +28,6 @@ std::vector<std::string> choice_words(const Source& source);
 
 // Why a snapshot was not used. Damage has an exit code of its own, so that a script can go on with
 // an older one.
-tl::unexpected<Failure> unusable(const Failure& failure);
+std::unexpected<Failure> unusable(const Failure& failure);
 
 }  // namespace quorate::cli

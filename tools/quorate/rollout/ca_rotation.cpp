@@ -78,7 +78,7 @@ Result<void> change_ca(Remote& target, CaStore& store, CaRollout step, Span time
         return failure_of(FailureCause::refusal, "the CA has expired; stop all replicas, run " +
                                                      command_for(target, CaRollout::finish) +
                                                      ", and start them again");
-    if (!last) return tl::unexpected(last.error());
+    if (!last) return std::unexpected(last.error());
     if (*last && (*last)->stage < OperationStage::reverting)
         return (*last)->title == title_of_step(step) ? watch_operation(target, (*last)->id, timeout)
                                                      : refuse_beside(target, **last);

@@ -111,7 +111,7 @@ class RunningCluster final : public migration::MigrationTarget {
         return await_cluster("a majority of the servers", [&]() -> Result<bool> {
             const auto shared = share_phase(layout_, state_, state_.phase, claiming);
             if (shared || shared.error().kind != FailureKind::refused) return shared.has_value();
-            return tl::unexpected(shared.error());
+            return std::unexpected(shared.error());
         });
     }
 
@@ -158,7 +158,7 @@ class RunningCluster final : public migration::MigrationTarget {
         during([&] { news = source.news(Span{}); });
         if (!news && news.error().kind == FailureKind::refused)
             return Ended{{TaskOutcome::needs_copy}, text_of(news.error())};
-        if (!news) return tl::unexpected(news.error());
+        if (!news) return std::unexpected(news.error());
         // Saved first, so that after a kill every later revision is known to be a client's.
         if (!news->changes.empty()) {
             state_.revision = news->changes.back().revision;
@@ -197,7 +197,7 @@ class RunningCluster final : public migration::MigrationTarget {
             during([&, known = repeater_->leases_with_keys()] {
                 without_keys = source.leases_except(known);
             });
-            if (!without_keys) return tl::unexpected(without_keys.error());
+            if (!without_keys) return std::unexpected(without_keys.error());
             QUORATE_TRY(
                 on_leader<void>([&] { return repeater_->add_leases(*leader_, *without_keys); }));
         }

@@ -226,7 +226,7 @@ Result<void> stage_former_store(const ServerArguments& arguments, const machine:
     if (!newest) {
         if (const HeldStore store(arguments.datastore); store->state() == FormerStoreState::closed)
             if (const auto opened = store->reopen(); !opened) warn(text_of(opened.error()));
-        return tl::unexpected(newest.error());
+        return std::unexpected(newest.error());
     }
     std::cout << "copied " << arguments.datastore << " up to revision " << newest->value
               << std::endl;

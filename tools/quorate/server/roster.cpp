@@ -130,7 +130,7 @@ Result<void> remove_server(const machine::Layout& layout, const std::string& nam
                          " is the last one, and has the only live copy of the "
                          "data; to end the cluster, run " +
                          target.command("server uninstall", " --end-cluster"));
-    const auto after = reply ? servers::state_after(*reply) : tl::unexpected(reply.error());
+    const auto after = reply ? servers::state_after(*reply) : std::unexpected(reply.error());
     // A server without a member may have stopped before it could answer.
     if (!after && !servers::is_marked_as_removed(layout))
         return not_changed(target, "removal of server " + name, after.error());

@@ -79,8 +79,8 @@ std::string from_outside(const std::string& access) {
            ", and sudo quorate backup follow STORE " + access;
 }
 
-tl::unexpected<Failure> managed_by(const std::string& manager, const std::string& where,
-                                   const std::string& access = "--endpoint URL") {
+std::unexpected<Failure> managed_by(const std::string& manager, const std::string& where,
+                                    const std::string& access = "--endpoint URL") {
     return refused(
         "is managed by " + manager + ", which would undo an adoption; " + from_outside(access),
         where);

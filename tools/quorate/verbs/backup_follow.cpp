@@ -231,7 +231,7 @@ Result<void> follow(BackupFollowArguments arguments) {
             !member && (member.error().cause == FailureCause::needs_consent ||
                         member.error().cause == FailureCause::input)) {
             report.refuse(text_of(member.error()));
-            return tl::unexpected(member.error());
+            return std::unexpected(member.error());
         }
     if (agent::leaves_in_plain_text(arguments.store, arguments.public_keys) &&
         !arguments.is_plain_as_before && !spool.noted_for(arguments.store)) {

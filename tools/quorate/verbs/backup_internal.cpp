@@ -73,7 +73,7 @@ Result<void> run_backup_pod(const std::filesystem::path& config) {
         }});
     if (!server) {
         tasks.stop();
-        return tl::unexpected(server.error());
+        return std::unexpected(server.error());
     }
     Signals signals(loop, {SIGTERM, SIGINT});
     signals.listen([&](int) { backup.leave([&] { loop.stop(); }); });

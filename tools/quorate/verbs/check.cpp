@@ -58,7 +58,7 @@ Result<checkup::Checkup> check_snapshot(const std::filesystem::path& file, const
         fault = db.error();
     if (!fault) return checkup::Checkup{};
     if (fault->kind != FailureKind::refused || fault->cause == FailureCause::needs_key)
-        return tl::unexpected(*fault);
+        return std::unexpected(*fault);
     return checkup::Checkup{
         {{"snapshot", file.string() + ": " + fault->what, "take a new snapshot, and check it"}},
         {}};

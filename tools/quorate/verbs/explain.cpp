@@ -113,7 +113,7 @@ Result<void> explain(ExplainArguments arguments) {
             return failure_of(FailureCause::journal, "no replica has a journal yet",
                               target->name());
         for (std::size_t i = 0; i + 1 < replies.size(); ++i)
-            warn(text_of(failure_on(replies[i].replica, replies[i].answer.error()).value()));
+            warn(text_of(failure_on(replies[i].replica, replies[i].answer.error()).error()));
         return failure_on(replies.back().replica, replies.back().answer.error());
     }
     ReplicaDecisions all;

@@ -95,7 +95,7 @@ Result<void> download_journals(const DownloadArguments& arguments) {
             ++fetched;
             std::cout << *line << std::endl;
         } else {
-            warn(text_of(failure_on(replica, line.error()).value()));
+            warn(text_of(failure_on(replica, line.error()).error()));
         }
     }
     if (fetched == 0) return failure_of(FailureCause::unreachable, "no journal was fetched");

@@ -68,7 +68,7 @@ class MigrationCommand {
     explicit MigrationCommand(const MigrateArguments& arguments) : arguments_(arguments) {}
 
     Result<void> apply() {
-        if (!arguments_.then_shell) return tl::unexpected(arguments_.then_shell.error());
+        if (!arguments_.then_shell) return std::unexpected(arguments_.then_shell.error());
         if (!arguments_.then.empty())
             QUORATE_TRY(must_not_be_in_a_pod(layout_, "switch the clients after this command"));
         QUORATE_TRY(must_own(layout_));
@@ -241,7 +241,7 @@ class MigrationCommand {
             const bool is_served = is_pod(layout_) || must_run(layout_) || is_held(files_.lock());
             const auto request = files_.read_request();
             const auto state = QUORATE_TRY(planned());
-            if (!request) return tl::unexpected(request.error());
+            if (!request) return std::unexpected(request.error());
             print_steps(state, id);
             if (state.result.request == id) {
                 if (has_switched_ && state.phase == MigrationPhase::done)

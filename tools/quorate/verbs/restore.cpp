@@ -209,7 +209,7 @@ class RestoreCommand {
         Result<std::string> apply;
         if (!preview.plan.token.empty())
             apply = restores_.keep_plan({preview.plan, arguments_.partial});
-        if (!apply) return tl::unexpected(apply.error());
+        if (!apply) return std::unexpected(apply.error());
         if (!printed(arguments_.format, json_of(preview)))
             std::cout << render(preview, *apply) << std::flush;
         return {};
@@ -244,7 +244,7 @@ class RestoreCommand {
         };
         if (print_for(source.place)) return;
         const auto own = default_store(*arguments_.locator);
-        const auto reached = own ? restores_.reach({*own, {}}) : tl::unexpected(own.error());
+        const auto reached = own ? restores_.reach({*own, {}}) : std::unexpected(own.error());
         if (reached && reached->place != source.place && print_for(reached->place)) return;
         warn("the state before this restore is that of revision " + revision +
              ", which was not found in a backup; to undo it, use --exact with a snapshot from "

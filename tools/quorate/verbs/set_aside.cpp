@@ -51,17 +51,17 @@ KeptInCluster kept_of(const SetAsideArguments& arguments, const Remote& target) 
     if (const std::string step = target.how_to_reach_others(); !step.empty() && !arguments.replica)
         found.gaps.push_back(
             failure_of(FailureCause::unreachable, "the other replicas were not asked; " + step)
-                .value());
+                .error());
     const std::vector<Replica> replicas = chosen_replicas(target, arguments);
     if (replicas.empty() && !target.own_folder() && found.gaps.empty())
         found.gaps.push_back(failure_of(FailureCause::unreachable,
                                         "there are no pods that could read the volumes; start "
                                         "them with " +
                                             target.command("resume"))
-                                 .value());
+                                 .error());
     for (const auto& [replica, answer] : ask_each(target, replicas, questions::SetAside{})) {
         if (!answer) {
-            Failure& gap = found.gaps.emplace_back(failure_on(replica, answer.error()).value());
+            Failure& gap = found.gaps.emplace_back(failure_on(replica, answer.error()).error());
             gap.what += "; what is set aside there is not known";
             continue;
         }
@@ -89,7 +89,7 @@ Result<void> report_gaps(const std::vector<Failure>& gaps) {
     if (gaps.empty()) return {};
     for (std::size_t i = 0; i + 1 < gaps.size(); ++i)
         warn(text_of(gaps[i]));
-    return tl::unexpected(gaps.back());
+    return std::unexpected(gaps.back());
 }
 
 // `nothing` is said of the whole cluster only if every replica was asked and has answered.
@@ -223,7 +223,7 @@ Result<void> purge_kept(const SetAsideArguments& arguments) {
         for (; next != doomed.end() && next->replica.ordinal == replica.ordinal; ++next)
             purge.folders.push_back(next->kept.folder);
         if (const auto left = target->ask(replica.ordinal, purge); !left)
-            kept.gaps.push_back(failure_on(replica, left.error()).value());
+            kept.gaps.push_back(failure_on(replica, left.error()).error());
     }
     if (kept.gaps.empty()) std::cout << "done" << std::endl;
     return report_gaps(kept.gaps);

@@ -98,7 +98,7 @@ Result<void> create_snapshot(const CreateArguments& arguments,
                       : backup::take_snapshot(member.snapshot, member.origin, *store, protection);
     if (!made && made.error().cause == FailureCause::input)
         return bad_input(arguments.store + ": " + made.error().what);
-    if (!made) return tl::unexpected(made.error());
+    if (!made) return std::unexpected(made.error());
     const backup::Manifest& taken = made->manifest;
     QUORATE_TRY(tidy_after(taken, *store, keep, warn));
     if (arguments.output == "json") {
@@ -119,7 +119,7 @@ Result<void> create_snapshot(const CreateArguments& arguments,
 Result<void> create_from_cluster(CreateArguments arguments) {
     const auto backup = arguments.locator->backup_in(arguments.store);
     if (!backup && (arguments.store.empty() || arguments.public_keys.empty()))
-        return tl::unexpected(backup.error());
+        return std::unexpected(backup.error());
     if (backup) {
         arguments.store = backup->store;
         const std::string dir = arguments.locator->directory();

@@ -248,7 +248,7 @@ Result<void> up(const UpArguments& arguments) {
     QUORATE_TRY(convert_older_directory(arguments));
     const auto plan = plan_up_with_identity(arguments);
     if (!plan && plan.error().cause == FailureCause::needs_consent)
-        return tl::unexpected(plan.error());
+        return std::unexpected(plan.error());
     if (!plan) return failure_of(FailureCause::input, plan.error());
     const machine::Layout& layout = plan->layout;
     use_reserve(reserve_in(layout.root()));  // for the pid files of the servers, and the like

@@ -111,8 +111,8 @@ Result<void> usage_of_snapshot(const UsageArguments& arguments, const Scratch& s
         revisions::unpack_backup(arguments.snapshot, scratch / "db", {scratch / "unpacked"});
     if (unpacked) return print_usage(arguments, scratch);
     Failure fault = unpacked.error();
-    if (fault.kind != FailureKind::refused) return tl::unexpected(fault);
-    if (fault.cause == FailureCause::needs_key) return tl::unexpected(fault);
+    if (fault.kind != FailureKind::refused) return std::unexpected(fault);
+    if (fault.cause == FailureCause::needs_key) return std::unexpected(fault);
     // A file that a person can unpack or mend has its own next step.
     if (fault.cause != FailureCause::input) fault.what += "; use another snapshot";
     return failure_of(FailureCause::snapshot, fault);
