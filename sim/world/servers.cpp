@@ -112,7 +112,9 @@ bool Servers::crash(std::uint8_t o) {
 bool Servers::copy(std::uint8_t o, std::uint8_t beside) {
     const Volume& volume = world_.volumes[o];
     if (copy_ || !volume.server || volume.server->self.replica != Ordinal{o}) return false;
-    copy_ = MachineCopy{o, beside, {}, {}};
+    copy_.emplace();
+    copy_->of = o;
+    copy_->beside = beside;
     copy_->volume.server = volume.server;
     copy_->volume.acceptor = volume.acceptor;
     ++machines_[copy_slot].moves;

@@ -110,8 +110,8 @@ class Servers : private PartOfWorld {
         std::array<Instant, Network::size> welcomed_at = {};
     };
     struct MachineCopy {
-        std::uint8_t of = 0;
-        std::uint8_t beside = 0;
+        std::uint8_t of;
+        std::uint8_t beside;
         Volume volume;
         Instant answered_at;  // by its original
     };
