@@ -39,6 +39,7 @@ ALLOWED_TO_SIM = [
     # text in memory: scenarios are read, lives are printed
     r"((VTT|vtable) for )?std::(__cxx11::)?basic_([io]?stringstream|stringbuf|ios|streambuf)<char.*",
     r"std::basic_istream<char.*std::(getline|operator>>)<char.*|std::basic_ostream<char.*std::__ostream_insert<char.*",
+    r"std::basic_ostream<char.*std::operator<< <std::char_traits<char> >\(.*, char const\*\)",
     r"std::ostream::(put|operator<<)\(.*\)|std::ostream& std::ostream::_M_insert<.*",
     r"std::(ios_base::~?ios_base|locale::~?locale|ctype<char>::_M_widen_init)\(\).*",
     r"snprintf|__snprintf_chk|strtoull?",

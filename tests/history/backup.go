@@ -17,6 +17,7 @@ import (
 	"go.etcd.io/bbolt"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	etcd "go.etcd.io/etcd/client/v3"
+	"google.golang.org/protobuf/proto"
 )
 
 const (
@@ -111,7 +112,7 @@ func keysInDatabase(file string) []KeyValue {
 	must(0, db.View(func(tx *bbolt.Tx) error {
 		return tx.Bucket([]byte("key")).ForEach(func(revision, record []byte) error {
 			var kv mvccpb.KeyValue
-			err := kv.Unmarshal(record)
+			err := proto.Unmarshal(record, &kv)
 			kv.ModRevision = int64(binary.BigEndian.Uint64(revision))
 			apply(keys, keyValueOf(&kv))
 			return err

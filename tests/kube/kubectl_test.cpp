@@ -300,11 +300,11 @@ TEST_F(Kubectl, ThePolicyIsSwitchedAndClaimsThatWouldBeDeletedStay) {
     const auto owner = [this] {
         return cluster().claim(0).value("/metadata/ownerReferences/0/uid"_json_pointer, "");
     };
-    ASSERT_EQ(owner(), statefulset()["metadata"]["uid"]);
+    ASSERT_EQ(statefulset()["metadata"]["uid"], owner());
     const std::string plan = must_quorate({"policy", "parallel", "q"});
     must_quorate({"policy", "parallel", "q", "--approve", word_after(plan, "--approve")});
     cluster().await("the claim's new owner",
-                    [&] { return owner() == statefulset()["metadata"]["uid"]; });
+                    [&] { return statefulset()["metadata"]["uid"] == owner(); });
     EXPECT_EQ(cluster().claim(0)["metadata"]["uid"], claim["metadata"]["uid"]);
     cluster().await_steady(1);
     EXPECT_EQ(cluster().member_ids(1), ids);

@@ -91,7 +91,9 @@ sim::RunOptions options_of(const std::string& where) {
 std::vector<Detected> live_seed(const std::string& where, bool twice, sim::OracleCounts& counts) {
     const sim::RunOptions options = options_of(where);
     const auto found = [](const char* id, const std::string& broken) {
-        return broken.empty() ? std::vector<Detected>() : std::vector{Detected{id, broken}};
+        std::vector<Detected> detected;
+        if (!broken.empty()) detected.push_back({id, broken});
+        return detected;
     };
     if (where.ends_with(" of lock-outs"))
         return found("THIEF", sim::live_lock_out(options.seed).broken);
@@ -228,9 +230,10 @@ void live_all(const Mutant& mutant, const Search& how, Left& left) {
     keep(left.where, std::to_string(mutant.seeds) + " seeds");
     const sim::OracleCounts right = counts_of_the_right_code(mutant.seeds, how);
     for (const sim::OracleCounter& counter : sim::oracle_counters)
-        if (counts.*counter.place == 0 && right.*counter.place != 0 &&
-            listener.enough({{"VACUITY", std::string(counter.name) + " was never true"}}))
-            return;
+        if (counts.*counter.place == 0 && right.*counter.place != 0) {
+            const Detected vacuous{"VACUITY", std::string(counter.name) + " was never true"};
+            if (listener.enough({vacuous})) return;
+        }
 }
 
 Death death_of(const Left& left, int status, const std::vector<std::string>& killers) {

@@ -51,7 +51,7 @@ quorate_cli = static_library('quorate_cli',
 quorate = executable('quorate', 'main.cpp',
   include_directories: root,
   link_with: quorate_cli,
-  build_by_default: true, dependencies: optimized)
+  build_by_default: true, dependencies: [optimized, grpcpp])
 
 # Beside quorate, where `quorate sim` looks for it.
 quorate_sim = executable('quorate-sim', '../simulator/main.cpp',

@@ -1,6 +1,18 @@
 #include "adapters/config/vcluster/schema.hpp"
 
 #include <nlohmann/json.hpp>
+
+// std::optional asks whether these two convert to JSON, while their iterators are still incomplete.
+// Without a serializer the answer is no, and the iterators are not looked at.
+namespace valijson::adapters {
+class NlohmannJsonArray;
+class NlohmannJsonObject;
+}  // namespace valijson::adapters
+template <>
+struct nlohmann::adl_serializer<valijson::adapters::NlohmannJsonArray> {};
+template <>
+struct nlohmann::adl_serializer<valijson::adapters::NlohmannJsonObject> {};
+
 #include <valijson/adapters/nlohmann_json_adapter.hpp>
 #include <valijson/schema.hpp>
 #include <valijson/schema_parser.hpp>

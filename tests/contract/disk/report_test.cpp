@@ -37,8 +37,8 @@ TEST(Report, MissingRootIsEmpty) {
 
 // Storage that is unavailable for a while gives this error for each of its volumes.
 TEST(Report, AnErrorOfTheStorageIsWorthAnotherTryAndNoDamage) {
-    EXPECT_EQ(FailureKind::unavailable, failed("read", EIO, "wal").value().kind);
-    EXPECT_EQ(FailureKind::refused, failed("open", ENOTDIR, "wal").value().kind);
+    EXPECT_EQ(FailureKind::unavailable, failed("read", EIO, "wal").error().kind);
+    EXPECT_EQ(FailureKind::refused, failed("open", ENOTDIR, "wal").error().kind);
 }
 
 TEST(Report, ExaminingChangesNothing) {

@@ -48,7 +48,8 @@ class TwoServers {
         explicit Running(const machine::Layout& layout)
             : layout_(layout),
               local_(need(servers::read_local_server(layout))),
-              replication_(loop_, layout, local_, {[this] { changed(); }, [] {}, ignore}),
+              replication_(loop_, layout, local_, "test",
+                           {[this] { changed(); }, [](server::Command) {}, ignore}),
               door_(loop_, layout, local_, replication_, {[] { return false; }, ignore}) {
             need(machine::ensure_socket_directory(layout));
             need(door_.open());

@@ -21,6 +21,7 @@ import (
 	"go.uber.org/zap"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
+	"google.golang.org/protobuf/proto"
 )
 
 const (
@@ -227,7 +228,7 @@ func contentOfDatabase(file string) (map[string]string, error) {
 	return content, db.View(func(tx *bbolt.Tx) error {
 		return tx.Bucket([]byte("key")).ForEach(func(revision, record []byte) error {
 			var kv mvccpb.KeyValue
-			err := kv.Unmarshal(record)
+			err := proto.Unmarshal(record, &kv)
 			if isTombstone := len(revision) > 17; isTombstone {
 				delete(content, string(kv.Key))
 			} else {

@@ -87,8 +87,8 @@ Result<std::filesystem::path> copy_from_secret(const Cluster& cluster, const Jso
 
 }  // namespace
 
-const Json& container_named(const Json& statefulset, const std::string& name) {
-    return container_in(field(statefulset, "/spec/template"), name);
+const Json& container_named(const Json& statefulset, std::string_view name) {
+    return container_in(field(statefulset, "/spec/template"), std::string(name));
 }
 
 bool runs_owners_etcd(const Cluster& cluster) {

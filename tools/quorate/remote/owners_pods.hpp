@@ -13,7 +13,7 @@
 namespace quorate::cli::kubectl {
 
 // Of a StatefulSet's pod template; null: it has none of that name.
-const Json& container_named(const Json& statefulset, const std::string& name);
+const Json& container_named(const Json& statefulset, std::string_view name);
 
 // It is a release of the chart `etcd`.
 bool runs_owners_etcd(const Cluster& cluster);
