@@ -172,6 +172,9 @@ void Prober::ask(Ordinal ordinal) {
             client = members_.client(ordinal);
             status = client->status(deadline);
         }
+        // A status is taken before its read, which may have waited for the member to catch up.
+        // Where a member first serves is evidence of its history (core/facts/history.hpp).
+        if (own && status.serves && !before.serves) status = client->status(deadline);
         // A member that has just started, or was without a leader, is late for other reasons.
         const Span took = before.serves && status.serves ? clock::since_boot() - asked : Span{};
         if (!status.answers && !own && machine_is_away_)

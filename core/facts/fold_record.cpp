@@ -49,6 +49,48 @@ std::optional<ClusterRecord> with_later_entries(const ClusterRecord& known,
     return merged;
 }
 
+// `seen` names another start of a member that has run since the start that `known` names.
+bool replaces_start(const ClusterRecord& known, const ClusterRecord& seen, Ordinal replica) {
+    const ReplicaEntry* here = known.replicas.find(replica);
+    const ReplicaEntry* there = seen.replicas.find(replica);
+    return here != nullptr && there != nullptr && here->claim == VolumeClaim::holding &&
+           here->member_id != MemberId{} && there->member_id == here->member_id &&
+           here->nonce != Nonce{} && there->nonce != Nonce{} && there->nonce != here->nonce &&
+           there->nonce != here->nonce_next;
+}
+
+// A quorum of the servers went back together with its record and has gone on, and now the record of
+// the server that was away has won. That record names starts of the members from the history that
+// they have lost. It is no successor of `known` if it has changed this replica's entry at a
+// revision that `known` has passed, or if a quorum that serves seems to have restarted at once.
+bool is_of_a_lost_history(const State& state, const ClusterRecord& seen) {
+    const Facts& facts = state.facts;
+    const Ordinal self = facts.settings.self;
+    const ClusterRecord& known = *facts.record;
+    if (seen.lineage != known.lineage || seen.epoch != known.epoch ||
+        are_of_other_timelines(known, seen) || !replaces_start(known, seen, self) ||
+        known.replicas.find(self)->nonce != facts.stamped || !facts.etcd_running ||
+        !serves(facts, self) || state.now < awake_since(facts))
+        return false;
+    // with_later_entries() keeps an entry that is later here.
+    const RecordRevision changed_in = seen.replicas.find(self)->changed_in;
+    if (changed_in < known.replicas.find(self)->changed_in) return false;
+    std::size_t members = 0;
+    std::size_t replaced = 0;
+    for (const auto& [replica, entry] : known.replicas) {
+        members += entry.member_id != MemberId{};
+        replaced += replaces_start(known, seen, replica) && serves(facts, replica);
+    }
+    return changed_in <= known.revision || replaced >= std::max<std::size_t>(2, members / 2 + 1);
+}
+
+// Makes each entry later than those of `seen`, so that no agent takes one back from that record.
+void supersede(ClusterRecord& known, const ClusterRecord& seen) {
+    known.revision.value = std::max(known.revision.value, seen.revision.value) + 1;
+    for (auto& [replica, entry] : known.replicas)
+        entry.changed_in = known.revision;
+}
+
 void note_behind(State& state, const std::optional<ClusterRecord>& there) {
     Facts& facts = state.facts;
     if (!facts.record_there) facts.record_behind_at = state.now;
@@ -83,6 +125,8 @@ void note_rebuild(State& state) {
 
 void take_record(State& state, const RecordSeen& seen) {
     Facts& facts = state.facts;
+    if (facts.record && seen.record && is_of_a_lost_history(state, *seen.record))
+        supersede(*facts.record, *seen.record);
     const auto& newest = facts.record ? facts.record : facts.record_before;
     const bool gathers_anew =
         !facts.record && newest && seen.record && seen.record->lineage != newest->lineage;

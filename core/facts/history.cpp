@@ -66,9 +66,11 @@ void note_own_history(OwnHistory& history, const DiskReport& disk) {
     if (disk.in_use) return;
     OwnHistory read{disk.cluster_id, disk.member_id, {disk.last.term, disk.commit}, {}, {}};
     if (disk.shape != DiskShape::whole) read = {};
-    if (history.conflict && history.member_id == read.member_id &&
-        contradicts(read, history.conflict->entry))
-        read.conflict = history.conflict;
+    if (const auto& conflict = history.conflict;
+        conflict && conflict->entry.index < read.committed.index &&
+        (history.member_id == MemberId{} ||
+         (history.member_id == read.member_id && conflict->entry.term >= read.committed.term)))
+        read.conflict = conflict;
     history = read;
 }
 
@@ -86,6 +88,27 @@ void look_for_history_conflict(Facts& facts) {
         if (const auto conflict = conflict_with(facts, replica, probe.status);
             conflict && majority_follows(facts, probe.status.leader))
             own.conflict = conflict;
+}
+
+void note_return_of_peer(State& state, const PeerReported& seen, const PeerFact& before) {
+    Facts& facts = state.facts;
+    OwnHistory& own = facts.history;
+    const Remembered& then = before.report.self;
+    const Remembered& now = seen.report.self;
+    const auto& record = newest_record(facts);
+    // A report from before that restart may arrive just after the first report since.
+    const bool may_be_overtaken =
+        before.at >= facts.started_at && state.now < before.at + facts.settings.policy.peers_wait;
+    if (own.conflict || !record || now.epoch != record->epoch || then.epoch != now.epoch ||
+        now.member_id == MemberId{} || then.member_id != now.member_id || then.nonce == now.nonce ||
+        may_be_overtaken || serves(facts, facts.settings.self))
+        return;
+    const LogPosition first = seen.report.first_served;
+    const LogPosition began_at = first == LogPosition{} ? now.position : first;
+    // If the volume is not read yet, note_own_history() compares it later.
+    const bool holds_more =
+        own.member_id == MemberId{} ? !facts.etcd_running : began_at.index < own.committed.index;
+    if (began_at < then.position && holds_more) own.conflict = HistoryConflict{seen.from, began_at};
 }
 
 bool has_lost_writes(const Facts& facts) {

@@ -20,6 +20,10 @@ void note_own_history(OwnHistory& history, const MemberStatus& own);
 // data or the agent ends: the others may lose their quorum when this member stops.
 void look_for_history_conflict(Facts& facts);
 
+// Two histories can have the same terms. Then only the memory of another member shows them: after a
+// restart it serves at a position that it had passed. Call this before the report is remembered.
+void note_return_of_peer(State& state, const PeerReported& seen, const PeerFact& before);
+
 // The volume may hold acknowledged writes that the cluster lacks, and that no person has agreed to
 // lose (S28). Entries that were never committed do not count.
 bool has_lost_writes(const Facts& facts);

@@ -17,6 +17,46 @@ TEST(FoldRecord, AnOlderCopyIsIgnored) {
     EXPECT_EQ(test::record(), after(test::state(), RecordSeen{older, ""}).facts.record);
 }
 
+// The record at revision 50, in which these replicas have started again at `changed_in`.
+ClusterRecord with_other_starts(std::initializer_list<std::uint32_t> replicas,
+                                std::uint64_t changed_in) {
+    ClusterRecord other = test::record();
+    other.revision = RecordRevision{50};
+    for (const std::uint32_t replica : replicas) {
+        other.replicas[Ordinal{replica}].nonce = Nonce{90 + replica};
+        other.replicas[Ordinal{replica}].changed_in = RecordRevision{changed_in};
+    }
+    return other;
+}
+
+TEST(FoldRecord, MembersThatServeKeepTheirStartsAgainstTheRecordOfALostHistory) {
+    State serving = test::state();
+    serving.facts.stamped = test::entry(0).nonce;
+    for (const ClusterRecord& lost : {with_other_starts({0}, 38), with_other_starts({0, 1}, 45)}) {
+        const Facts facts = after(serving, RecordSeen{lost, ""}).facts;
+        EXPECT_EQ(facts.record->replicas.find(Ordinal{0})->nonce, serving.facts.stamped);
+        EXPECT_EQ(facts.record->revision, RecordRevision{51});
+        EXPECT_EQ(facts.record_there, RecordRevision{50});
+    }
+}
+
+TEST(FoldRecord, TheOtherStartsOfALostHistoryMayBeEarlierOnes) {
+    State serving = test::state();
+    serving.facts.stamped = test::entry(0).nonce;
+    serving.facts.record->replicas[Ordinal{1}].changed_in = RecordRevision{40};
+    ClusterRecord lost = with_other_starts({0, 1}, 45);
+    lost.replicas[Ordinal{1}].changed_in = RecordRevision{38};
+    const Facts facts = after(serving, RecordSeen{lost, ""}).facts;
+    EXPECT_EQ(facts.record->replicas.find(Ordinal{0})->nonce, serving.facts.stamped);
+}
+
+TEST(FoldRecord, ALaterStartOfThisReplicaAloneIsBelieved) {
+    State serving = test::state();
+    serving.facts.stamped = test::entry(0).nonce;
+    const ClusterRecord later = with_other_starts({0}, 45);
+    EXPECT_EQ(later, after(serving, RecordSeen{later, ""}).facts.record);
+}
+
 TEST(FoldRecord, AnotherLineageIsNewsAtAnyRevision) {
     ClusterRecord other = test::record();
     other.lineage = Lineage{"beef"};

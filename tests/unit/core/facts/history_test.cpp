@@ -121,6 +121,44 @@ TEST(History, AnEpochThatTheRecordHasLostIsALossUnlessItNeverBegan) {
     EXPECT_TRUE(has_lost_writes(state.facts));
 }
 
+// Replica 1 has served at term 3 index 540, and now serves from `index` on after a restart.
+State after_restart_at(State state, std::uint64_t index, Span away = minutes(1)) {
+    PeerReported before = first_served_at(3, 400);
+    before.report.self = {record().epoch, member_id(1), Nonce{71}, {Term{3}, LogIndex{540}}};
+    state.facts.peers = {};
+    state.facts.settings.policy.peers_wait = seconds(3);
+    state = after(state, before);
+    state.now = state.now + away;
+    PeerReported since = first_served_at(3, index);
+    since.report.boot = 2;
+    since.report.self = {record().epoch, member_id(1), Nonce{81}, {Term{3}, LogIndex{900}}};
+    return after(state, since);
+}
+
+TEST(History, AMemberThatServesAgainAtAPositionThatItHadPassedShowsItInTheSameTerm) {
+    EXPECT_TRUE(has_lost_writes(after_restart_at(examined(), 510).facts));
+    EXPECT_FALSE(has_lost_writes(after_restart_at(examined(), 540).facts));
+}
+
+TEST(History, AReportThatAnotherHasJustOvertakenShowsNothing) {
+    EXPECT_FALSE(has_lost_writes(after_restart_at(examined(), 510, Span{}).facts));
+}
+
+TEST(History, AVolumeThatIsReadLaterCountsOnlyIfItHoldsMore) {
+    State state = stopped();
+    probe(state, 0, {});
+    state = after_restart_at(state, 510);
+    const auto is_loss_with = [&](std::uint64_t commit) {
+        DiskReport report = disk();
+        report.commit = LogIndex{commit};
+        OwnHistory history = state.facts.history;
+        note_own_history(history, report);
+        return history.conflict.has_value();
+    };
+    EXPECT_TRUE(is_loss_with(511));
+    EXPECT_FALSE(is_loss_with(510));
+}
+
 // What replica 1 is taken to remember of replica 0, after a false report and the next probe.
 LogIndex remembered_after_a_probe(State state) {
     PeerReported lie = first_served_at(3, 1);
