@@ -21,10 +21,10 @@ constexpr Span shared_files_deadline = seconds(10);
 
 }  // namespace
 
-OwnFiles::OwnFiles(machine::Layout layout, LocalServer local, std::filesystem::path hosts_file,
+OwnFiles::OwnFiles(machine::Layout layout, LocalServer local, Surroundings surroundings,
                    Replication& replication, Hooks hooks)
     : layout_(std::move(layout)),
-      hosts_file_(std::move(hosts_file)),
+      surroundings_(std::move(surroundings)),
       replication_(replication),
       hooks_(std::move(hooks)),
       local_(std::move(local)),
@@ -51,7 +51,8 @@ void OwnFiles::follow() {
 }
 
 void OwnFiles::refresh() {
-    if (layout_.is_of_up()) endpoints_.clear();  // another server may have written the file
+    if (surroundings_.shares_client_env)
+        endpoints_.clear();  // another server may have written the file
     report(follow_network());
     report(follow_membership());
     report(replication_.keep_key_list());
@@ -109,7 +110,8 @@ Result<void> OwnFiles::follow_addresses() {
     now.stands_alone = node.standing.stands_alone;
     now.given_up_by = node.standing.given_up_by;
     if (now == local_ && has_followed_) return {};
-    if (!hosts_file_.empty()) QUORATE_TRY(write_hosts(hosts_file_, now.addresses));
+    if (!surroundings_.hosts_file.empty())
+        QUORATE_TRY(write_hosts(surroundings_.hosts_file, now.addresses));
     QUORATE_TRY(write_local_server(layout_, now));
     local_ = std::move(now);
     has_followed_ = false;
@@ -124,14 +126,16 @@ Result<void> OwnFiles::follow_endpoints() {
     if (local_.options.is_adopted) return follow_adopted_endpoints(view);
     // Of servers that share the file, the first one that runs writes it.
     const auto is_earlier = [&](Ordinal replica) { return replica < local_.self.replica; };
-    if (layout_.is_of_up() && std::ranges::any_of(view.answering, is_earlier)) return {};
+    if (surroundings_.shares_client_env && std::ranges::any_of(view.answering, is_earlier))
+        return {};
     std::string urls;
     for (const Ordinal replica : view.acceptors)
         if (const std::string* address = view.addresses.find(replica);
             address != nullptr && view.state->desired.includes(replica))
             urls += (urls.empty() ? "" : ",") + url_of(*address, local_.options.port_base, tls_);
     if (urls.empty() || urls == endpoints_) return {};
-    QUORATE_TRY(machine::write_own_client_env(layout_, tls_, urls));
+    QUORATE_TRY(
+        machine::write_own_client_env(layout_, tls_, urls, surroundings_.shares_client_env));
     endpoints_ = urls;
     return {};
 }

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "adapters/server/replication.hpp"
+#include "adapters/server/surroundings.hpp"
 
 namespace quorate::servers {
 
@@ -20,8 +21,7 @@ class OwnFiles {
         Warn warn;
     };
 
-    // `hosts_file`: empty for members that are known by their addresses.
-    OwnFiles(machine::Layout layout, LocalServer local, std::filesystem::path hosts_file,
+    OwnFiles(machine::Layout layout, LocalServer local, Surroundings surroundings,
              Replication& replication, Hooks hooks);
 
     // Before the door opens, which needs a certificate with this machine's addresses.
@@ -44,7 +44,7 @@ class OwnFiles {
     void report(const Result<void>& followed) const;
 
     const machine::Layout layout_;
-    const std::filesystem::path hosts_file_;
+    const Surroundings surroundings_;
     Replication& replication_;
     const Hooks hooks_;
     LocalServer local_;  // as it is on the disk

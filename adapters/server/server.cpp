@@ -32,9 +32,10 @@ constexpr Span reserve_period = seconds(10);
 // Observes the machine for the server's step, and carries out its commands (core/server).
 class Server {
   public:
-    Server(machine::Layout layout, const LocalServer& local, std::filesystem::path hosts_file,
+    Server(machine::Layout layout, const LocalServer& local, const Surroundings& surroundings,
            std::string release, PrintLine print_line)
         : layout_(std::move(layout)),
+          pause_file_(surroundings.pause_file),
           self_(local.self.replica),
           announcements_(local.options.name, std::move(print_line)),
           signals_(loop_, {SIGTERM, SIGINT, SIGHUP}),
@@ -42,7 +43,7 @@ class Server {
           replication_(loop_, layout_, local, std::move(release),
                        {[this] { files_.follow(); },
                         [this](server::Command command) { carry_out(command); }, printer()}),
-          files_(layout_, local, std::move(hosts_file), replication_,
+          files_(layout_, local, surroundings, replication_,
                  {[this] { keeper_.read_settings(); }, printer()}),
           door_(loop_, layout_, local, replication_, {[this] { return serves(); }, printer()}),
           keeper_(
@@ -67,8 +68,8 @@ class Server {
                                                : server::StopAsked{});
         });
         // Without the watch, the next tick notices a pause.
-        if (layout_.is_of_up())
-            std::ignore = pause_watch_.start(layout_.root(), [this] { look(); });
+        if (!pause_file_.empty())
+            std::ignore = pause_watch_.start(pause_file_.parent_path(), [this] { look(); });
         tick();
         loop_.run();
 
@@ -154,7 +155,7 @@ class Server {
             seen.directory = server::Directory::marked_as_removed;
         else if (!present(layout_.server()))
             seen.directory = server::Directory::gone;
-        seen.is_paused = layout_.is_of_up() && present(layout_.paused());
+        seen.is_paused = !pause_file_.empty() && present(pause_file_);
         if (kubeadm_) seen.kubeadm = kubeadm_->look();
         replication_.take(seen);
     }
@@ -191,6 +192,7 @@ class Server {
     }
 
     const machine::Layout layout_;
+    const std::filesystem::path pause_file_;
     const Ordinal self_;
     Announcements announcements_;
     std::optional<process::RecordedProcess> etcd_;
@@ -211,12 +213,13 @@ class Server {
 
 }  // namespace
 
-Result<ServerEnd> run_server(const machine::Layout& layout, const std::filesystem::path& hosts_file,
+Result<ServerEnd> run_server(const machine::Layout& layout, const Surroundings& surroundings,
                              const std::string& release, const PrintLine& print_line) {
     QUORATE_TRY(machine::ensure_socket_directory(layout));
     QUORATE_TRY(end_leftover_agents(layout));
     const LocalServer local = QUORATE_TRY(read_local_server(layout));
-    const ServerEnd end = QUORATE_TRY(Server(layout, local, hosts_file, release, print_line).run());
+    const ServerEnd end =
+        QUORATE_TRY(Server(layout, local, surroundings, release, print_line).run());
     // An etcd may have outlived its agent, or the last server process.
     if (end == ServerEnd::stopped) QUORATE_TRY(end_leftovers(layout));
     return end;

@@ -16,6 +16,7 @@
 #include "adapters/base/result.hpp"
 #include "adapters/machine/layout.hpp"
 #include "adapters/server/peers/local_files.hpp"
+#include "adapters/server/surroundings.hpp"
 
 namespace quorate::servers {
 
@@ -26,9 +27,8 @@ enum class ServerEnd {
 };
 
 // The caller holds the directory's lock, and has called use_as_hosts_file(), or for an adopted
-// member prepare_adopted_volume(). `hosts_file`: empty for members that are known by their
-// addresses. `release`: of this program. To be called on the main thread.
-Result<ServerEnd> run_server(const machine::Layout& layout, const std::filesystem::path& hosts_file,
+// member prepare_adopted_volume(). `release`: of this program. To be called on the main thread.
+Result<ServerEnd> run_server(const machine::Layout& layout, const Surroundings& surroundings,
                              const std::string& release,
                              const std::function<void(const std::string&)>& print_line);
 

@@ -129,7 +129,7 @@ CheckOutcome check_server_settings(const machine::Layout& layout, OwnersOptionsC
                                "count for the majority of the servers",
                            {"restart Quorate on this server while the others serve"});
     // Adopted members have the names of their owner, and those of `up` have addresses.
-    if (!*adopted && !layout.is_of_up())
+    if (!*adopted && !read_local_server(layout).value_or(LocalServer()).options.is_on_loopback)
         if (auto names = check_names_of_servers(); !has_passed(names)) return names;
     if (!*adopted) return check_unit("quorate.service", layout);
     if (auto unit = check_unit((*adopted)->start().unit, layout); !has_passed(unit)) return unit;

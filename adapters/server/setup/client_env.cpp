@@ -45,12 +45,13 @@ Result<void> write_client_env(const Layout& layout, const std::optional<etcd::Tl
     return replace_file(layout.client_env(), text);
 }
 
-Result<void> write_own_client_env(const Layout& layout, bool has_tls, const std::string& urls) {
+Result<void> write_own_client_env(const Layout& layout, bool has_tls, const std::string& urls,
+                                  bool is_shared) {
     const auto write = [&](const std::filesystem::path& pki) {
         return write_client_env(layout, has_tls ? std::optional(client_keys_in(pki)) : std::nullopt,
                                 urls);
     };
-    if (!layout.is_of_up()) return write(layout.pki());
+    if (!is_shared) return write(layout.pki());
     const auto alone = FileLock::attempt(layout.home());
     if (!alone) return {};  // the next tick writes it
     const std::filesystem::path link = layout.home() / "client-pki";

@@ -13,8 +13,9 @@ namespace quorate::machine {
 Result<void> write_client_env(const Layout& layout, const std::optional<etcd::Tls>& tls,
                               const std::string& urls);
 
-// The same with the cluster's own client certificate. Under `up` the servers share the file, which
+// The same with the cluster's own client certificate. A file that servers share
 // names the certificate of its last writer by a link. So a shell that has loaded it follows too.
-Result<void> write_own_client_env(const Layout& layout, bool has_tls, const std::string& urls);
+Result<void> write_own_client_env(const Layout& layout, bool has_tls, const std::string& urls,
+                                  bool is_shared);
 
 }  // namespace quorate::machine

@@ -183,7 +183,10 @@ Result<servers::ServerEnd> convert_and_run(const ServerArguments& arguments,
     }
     formats::note_current_format(formats::server_number_file(layout),
                                  formats::server_directory.number);
-    return servers::run_server(layout, hosts_file, release(), print_now);
+    const servers::Surroundings of_up{.pause_file = layout.paused(), .shares_client_env = true};
+    return servers::run_server(layout,
+                               layout.is_of_up() ? of_up : servers::Surroundings{hosts_file},
+                               release(), print_now);
 }
 
 Result<void> run_until_stopped(const ServerArguments& arguments,
