@@ -153,6 +153,7 @@ struct Seen {
         return "a person asks to cancel the operation";
     }
     std::string operator()(const HealthChecked& seen) const {
+        if (!seen.damage.empty()) return "the scrub found damage in etcd's files: " + seen.damage;
         return seen.problem.empty() ? "the replica passed its health checks"
                                     : "the replica failed a health check: " + seen.problem;
     }

@@ -9,6 +9,7 @@
 #include "core/facts/memory.hpp"
 #include "core/parked.hpp"
 #include "core/rules/adoption.hpp"
+#include "core/rules/damage.hpp"
 #include "core/rules/found_etcd.hpp"
 #include "core/rules/intent.hpp"
 #include "core/rules/operations.hpp"
@@ -394,6 +395,22 @@ std::optional<Finding> of_alarm(const State& state) {
                 "compares the members, replaces one that differs, and disarms the alarm");
 }
 
+std::optional<Finding> of_damage(const Facts& facts) {
+    if (facts.damage.empty()) return std::nullopt;
+    Finding found{
+        Topic::replica,
+        facts.settings.self,
+        {},
+        "etcd is still running, but could not start again from its files: " + facts.damage,
+        "stops this member when the quorum can spare it, and replaces its data",
+        {"check the disk of this replica"}};
+    if (others_can_replace_own_member(facts)) return found;
+    found.doing = "leaves etcd running, since the quorum needs it";
+    found.next_step = {"before etcd stops, grow the cluster to three replicas, or replace the data",
+                       StepAction{.kind = ActionKind::run_verb, .arguments = {"restore", "plan"}}};
+    return found;
+}
+
 std::optional<Finding> of_adoption(const Facts& facts) {
     if (!is_adopting(facts.record)) return std::nullopt;
     std::string names;
@@ -544,6 +561,7 @@ Diagnosis diagnose(const State& state) {
         return diagnosis;
     }
     if (!is_parked) add(of_own_replica(state));
+    add(of_damage(facts));
     add(of_cluster(state));
     add(of_adoption(facts));
     add(of_alarm(state));

@@ -23,12 +23,15 @@ core_rules = static_library('core_rules',
   'rules/operations.cpp', 'rules/found_etcd.cpp', 'rules/adoption.cpp', 'rules/server_adoption.cpp',
   'rules/pod_adoption.cpp', 'rules/kubeadm_node.cpp', 'rules/membership_repair.cpp', 'rules/former_data.cpp',
   'rules/backup/kube_keys.cpp',
-  'rules/approval.cpp', 'rules/admission.cpp', 'rules/backup/local_backup.cpp',
+  'rules/approval.cpp', 'rules/admission.cpp', 'rules/backup/local_backup.cpp', 'rules/damage.cpp',
   include_directories: root, link_with: core_facts,
   override_options: in_eights, dependencies: pure)
 core_claims = static_library('core_claims', 'rules/claims.cpp', 'rules/placement.cpp',
   'rules/backup/read_back.cpp',
   include_directories: root, link_with: core_base, dependencies: pure)
+# What adapters ask while they carry out a command, or while no agent runs.
+core_process = static_library('core_process', 'rules/client_port.cpp', 'rules/first_process.cpp',
+  include_directories: root, link_with: core_rules, override_options: together, dependencies: pure)
 core_checkup = static_library('core_checkup', 'rules/checkup/checkup.cpp', 'rules/checkup/adoptable.cpp',
   include_directories: root, link_with: core_rules, dependencies: pure)
 

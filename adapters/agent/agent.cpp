@@ -35,6 +35,7 @@
 #include "core/facts/history.hpp"
 #include "core/facts/memory.hpp"
 #include "core/invariants.hpp"
+#include "core/rules/client_port.hpp"
 #include "core/rules/intent.hpp"
 #include "core/rules/readiness.hpp"
 

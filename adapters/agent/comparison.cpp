@@ -9,6 +9,7 @@
 #include "adapters/clock/clock.hpp"
 #include "adapters/revisions/running_db.hpp"
 #include "core/facts/sizes.hpp"
+#include "core/rules/content.hpp"
 
 namespace quorate::agent {
 namespace {
@@ -82,11 +83,6 @@ Hashes hashes_by_agents(const std::function<AskForHash(Ordinal)>& agent_of,
     return hashes;
 }
 
-bool differ(const ContentHash& one, const ContentHash& other) {
-    return one.answered && other.answered && one.compact_revision == other.compact_revision &&
-           one.hash != other.hash;
-}
-
 }  // namespace
 
 ContentCompared compare_content(Members& members,
@@ -123,7 +119,7 @@ ContentCompared compare_content(Members& members,
         if (of_files.contains(ordinal)) continue;
         const ContentHash hash = status.answers ? ask_etcd(ordinal) : compared.hashes[ordinal];
         for (const auto& [other, of_file] : of_files)
-            etcd_disagrees |= differ(hash, of_file);
+            etcd_disagrees |= hashes_differ(hash, of_file);
     }
     // A later etcd may hash in another way, and that must not cost a member its data.
     if (etcd_disagrees)
@@ -150,8 +146,7 @@ bool passes_initial_check(const std::filesystem::path& data, const Statuses& oth
         hashing.wait_for(std::chrono::microseconds((end - clock::since_boot()).us));
     stop.request_stop();
     const auto own = hashing.get();
-    return own && theirs.size() == others.size() &&
-           std::ranges::none_of(theirs, [&](const auto& one) { return differ(*own, one.second); });
+    return own && replaces_initial_check(*own, theirs, others.size());
 }
 
 }  // namespace quorate::agent

@@ -8,6 +8,7 @@
 #include "adapters/clock/clock.hpp"
 #include "adapters/etcd/held_watch.hpp"
 #include "adapters/process/port_users.hpp"
+#include "core/rules/client_port.hpp"
 
 namespace quorate::agent {
 namespace {
@@ -109,12 +110,13 @@ void EtcdStop::cut_streams_at(Instant due, std::size_t addresses) {
     drain_timer_.set(addresses > 1 ? port_check_period : drain_period, [this, due, addresses] {
         const process::PortUsers users = users_of_client_port(config_);
         const Instant now = clock::since_boot();
-        // An etcd that has closed no address hangs, and serves no client.
-        if (users.listeners.size() < addresses && users.has_loopback_clients &&
-            process::has_one_open(etcd_->pid(), users.loopback_listeners))
-            return cut_streams_at(now + drain_period, addresses);
-        if (addresses > 1 && now < due) return cut_streams_at(due, addresses);
-        streams_were_cut_ = users.has_clients;
+        const bool serves_loopback = users.has_loopback_clients &&
+                                     process::has_one_open(etcd_->pid(), users.loopback_listeners);
+        const StopStep step = next_stop_step(
+            {addresses, users.listeners.size(), users.has_clients, serves_loopback, now >= due});
+        if (step == StopStep::wait_anew) return cut_streams_at(now + drain_period, addresses);
+        if (step == StopStep::wait) return cut_streams_at(due, addresses);
+        streams_were_cut_ = step == StopStep::cut_streams;
         if (streams_were_cut_) kill();
     });
 }

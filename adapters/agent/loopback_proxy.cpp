@@ -18,7 +18,6 @@
 #include <boost/asio/write.hpp>
 
 #include "adapters/base/number.hpp"
-#include "core/facts/evidence.hpp"
 
 namespace quorate::agent {
 namespace {
@@ -170,34 +169,6 @@ void accept_until_closed(std::shared_ptr<tcp::acceptor> acceptor,
 }
 
 }  // namespace
-
-bool own_member_is_replaced(const State& state, const MemberStatus& own, bool was_replaced) {
-    const Facts& facts = state.facts;
-    if (restore_holds_etcd(facts)) return false;
-    switch (state.replica.phase) {
-        case ReplicaPhase::setting_aside:
-        case ReplicaPhase::awaiting_admission:
-            return was_replaced || !facts.etcd_running;
-        case ReplicaPhase::examining:
-        case ReplicaPhase::claiming:
-        case ReplicaPhase::serving:
-            return facts.etcd_running && own.answers ? own.learner : was_replaced;
-        case ReplicaPhase::gathering:
-        case ReplicaPhase::rebuilding:
-        case ReplicaPhase::idle:
-        case ReplicaPhase::leaving:
-        case ReplicaPhase::parked:
-            break;
-    }
-    return false;
-}
-
-std::optional<Ordinal> other_leader(const Facts& facts) {
-    const auto leader = leader_of(facts);
-    if (!leader || *leader == facts.settings.self || !facts.record) return std::nullopt;
-    const bool is_ours = facts.probes.find(*leader)->status.cluster_id == facts.record->cluster_id;
-    return is_ours ? leader : std::nullopt;
-}
 
 struct LoopbackProxy::Forwarding {
     ~Forwarding() { context.stop(); }

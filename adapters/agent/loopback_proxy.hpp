@@ -9,15 +9,8 @@
 
 #include "adapters/base/files.hpp"
 #include "adapters/etcd/url.hpp"
-#include "core/model/state.hpp"
 
 namespace quorate::agent {
-
-// `was_replaced`: the last answer. `own`: the newest answer of this replica's etcd.
-bool own_member_is_replaced(const State& state, const MemberStatus& own, bool was_replaced);
-
-// The leader of the record's cluster; nullopt: none is known, or it is this replica.
-std::optional<Ordinal> other_leader(const Facts& facts);
 
 // All calls come from one thread. The bytes are copied by another, and TLS ends at the leader.
 class LoopbackProxy {

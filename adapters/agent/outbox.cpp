@@ -16,6 +16,7 @@
 #include "adapters/process/etcd_binary.hpp"
 #include "adapters/revisions/membership_repair.hpp"
 #include "adapters/seed/rebuild.hpp"
+#include "core/rules/client_port.hpp"
 #include "core/rules/etcd_versions.hpp"
 #include "core/rules/needs.hpp"
 #include "core/rules/waking.hpp"
@@ -538,16 +539,11 @@ void Outbox::stop_etcd(const Command& command, const StopEtcd& stop) {
     ended({command.id, Done{}, Nothing{}});
 }
 
-// A member that a scale-down removes fails the requests that it has at that moment. One that stops
-// voting as soon as it closes its client port is not drained, because the removal may need its
-// vote. One that has just handed over its leadership has clients, although its last probe failed to
-// read.
 std::optional<Ordinal> Outbox::replica_to_drain(const RemoveMember& remove) const {
     const std::optional<Desired> desired = hooks_.desired();
     for (const auto& [ordinal, status] : prober_.latest())
-        if (status.member_id == remove.member_id && status.answers && desired &&
-            !desired->includes(Ordinal{ordinal}) && Ordinal{ordinal} != remove.via &&
-            stops_gracefully(status.version, config_.extra_arguments))
+        if (desired && is_drained_before(remove, Ordinal{ordinal}, status, *desired,
+                                         stops_gracefully(status.version, config_.extra_arguments)))
             return Ordinal{ordinal};
     return std::nullopt;
 }

@@ -1,5 +1,6 @@
 #include "adapters/disk/examine.hpp"
 
+#include <fcntl.h>
 #include <sys/file.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
@@ -327,6 +328,28 @@ Result<DiskReport> examine_log(const fs::path& data_directory, const fs::path& w
     fill_from_wal(facts, QUORATE_TRY(find_start(data_directory / "member" / "snap", facts)),
                   report);
     return report;
+}
+
+Result<std::string> fault_of_running_log(const fs::path& data_directory, const fs::path& wal,
+                                         LogIndex applied) {
+    Paths paths = paths_of(data_directory);
+    paths.wal = wal;
+    const auto segments = QUORATE_TRY(wal_segments(wal));
+    if (segments.empty()) return unavailable("has no segment", wal);
+    const auto drop_cached_pages = [&] {
+        for (const std::string& name : segments)
+            if (const auto file = File::open(wal / name))
+                ::posix_fadvise(file->descriptor(), 0, 0, POSIX_FADV_DONTNEED);
+    };
+    drop_cached_pages();
+    DiskReport report;
+    QUORATE_TRY(take_wal(paths, report));
+    drop_cached_pages();
+    // A sector of zeros looks like a torn tail, and etcd would cut off all that follows.
+    if (report.fault.empty() && report.last.index < applied)
+        return "the WAL ends at index " + number(report.last.index) +
+               ", before entries that the db has applied (" + wal.string() + ")";
+    return report.fault;
 }
 
 Result<bool> db_in_use(const fs::path& data_directory) {

@@ -17,6 +17,7 @@
 
 #include "adapters/base/result.hpp"
 #include "core/base/instant.hpp"
+#include "core/rules/ca_steps.hpp"
 
 namespace quorate::pki {
 
@@ -36,7 +37,7 @@ struct Ca {
     bool operator==(const Ca&) const = default;
 };
 
-enum class Stage { settled, next_is_trusted, next_signs };
+using Stage = CaStage;
 Stage stage_of(const Ca& ca);
 
 // `now` in all functions here: the system's clock when absent.

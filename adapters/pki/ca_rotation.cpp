@@ -30,17 +30,26 @@ OperationId id_for(CaRollout rollout, const Ca& ca, std::uint64_t random) {
 OperationId second_rollout_of(OperationId lock_out) { return {scramble(lock_out.value) | 1}; }
 
 Result<Ca> ca_at(RolloutPoint point, OperationId rollout, const Ca& ca) {
-    const Stage stage = stage_of(ca);
-    const bool begins = is_id_for(CaRollout::begin, rollout, ca) ||
-                        (ca.lock_out != 0 && rollout.value == ca.lock_out);
-    if (point == RolloutPoint::after_restarts)
-        return begins && stage == Stage::next_is_trusted ? sign_by_next(ca) : ca;
-    if (begins && stage == Stage::settled) return trust_next(ca);
-    if (is_id_for(CaRollout::lock_out, rollout, ca))
-        return trust_next_for_lock_out(ca, rollout.value);
-    const bool finishes = is_id_for(CaRollout::finish, rollout, ca) ||
-                          (ca.lock_out != 0 && rollout == second_rollout_of({ca.lock_out}));
-    return finishes && stage == Stage::next_signs ? forget_former(ca) : ca;
+    const bool is_locking_out = ca.lock_out != 0;
+    const CaRolloutRole role{
+        .begins = is_id_for(CaRollout::begin, rollout, ca) ||
+                  (is_locking_out && rollout.value == ca.lock_out),
+        .begins_lock_out = is_id_for(CaRollout::lock_out, rollout, ca),
+        .finishes = is_id_for(CaRollout::finish, rollout, ca) ||
+                    (is_locking_out && rollout == second_rollout_of({ca.lock_out}))};
+    switch (next_ca_step(stage_of(ca), role, point == RolloutPoint::after_restarts)) {
+        case CaStep::trust_next:
+            return trust_next(ca);
+        case CaStep::trust_next_for_lock_out:
+            return trust_next_for_lock_out(ca, rollout.value);
+        case CaStep::sign_by_next:
+            return sign_by_next(ca);
+        case CaStep::forget_former:
+            return forget_former(ca);
+        case CaStep::none:
+            break;
+    }
+    return ca;
 }
 
 bool has_expired(const Ca& ca) {

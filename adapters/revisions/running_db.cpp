@@ -11,6 +11,7 @@
 
 #include "adapters/base/memory.hpp"
 #include "adapters/clock/clock.hpp"
+#include "adapters/disk/bytes.hpp"
 #include "adapters/disk/checksum.hpp"
 #include "adapters/disk/examine.hpp"
 #include "adapters/disk/file.hpp"
@@ -79,6 +80,28 @@ class RunningDb {
             if (lives) data.size.value += record.size;
         }));
         return data;
+    }
+
+    // Gives the index up to which the db has applied the log.
+    Result<LogIndex> read_all_buckets() {
+        LogIndex applied;
+        for (const char* bucket : {"alarm", "auth", "authRoles", "authUsers", "cluster", "key",
+                                   "lease", "members", "members_removed", "meta"}) {
+            for (disk::DbPart next{.bucket = bucket, .size = part_size_max};; let_others_run()) {
+                std::string oldest;
+                const auto see = [&](const disk::DbRecord& one) {
+                    oldest = one.key;
+                    if (one.bucket == "meta" && one.key == "consistent_index" &&
+                        one.value.size() == sizeof applied.value)
+                        applied.value = disk::load_be64(one.value);
+                };
+                if (QUORATE_TRY(read_part(
+                        next, [] {}, see)) == disk::PartRead::all)
+                    break;
+                next.before = std::move(oldest);
+            }
+        }
+        return applied;
     }
 
     // -1: it was never compacted. A compaction counts from its start, as for HashKV.
@@ -222,6 +245,18 @@ Result<ContentHash> hash_before_start(const std::filesystem::path& data,
     return at_low_priority(data, [&]() -> Result<ContentHash> {
         RunningDb db = QUORATE_TRY(RunningDb::open_before_start(data, stop));
         return db.hash(QUORATE_TRY(db.revision()));
+    });
+}
+
+Result<std::string> scrub_running_member(const std::filesystem::path& data,
+                                         const std::filesystem::path& wal,
+                                         const std::stop_token& stop) {
+    return at_low_priority(data, [&]() -> Result<std::string> {
+        RunningDb db = QUORATE_TRY(RunningDb::open(data, stop));
+        const auto applied = db.read_all_buckets();
+        if (applied) return disk::fault_of_running_log(data, wal, *applied);
+        if (applied.error().kind != FailureKind::refused) return std::unexpected(applied.error());
+        return applied.error().what + " (" + applied.error().where + ")";
     });
 }
 

@@ -34,4 +34,10 @@ struct LiveData {
 Result<LiveData> measure_running_db(const std::filesystem::path& data,
                                     const std::stop_token& stop = {});
 
+// Reads all that the next start needs: each bucket of the db, and the log in `wal`. Gives the fault
+// that would stop that start; empty: there is none. Only a fault that is found twice is real.
+Result<std::string> scrub_running_member(const std::filesystem::path& data,
+                                         const std::filesystem::path& wal,
+                                         const std::stop_token& stop = {});
+
 }  // namespace quorate::revisions

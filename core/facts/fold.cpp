@@ -202,6 +202,7 @@ void fold_report(State& state, const PeerReported& seen) {
     PeerReport& known_report = fact.report;
     if (known_report.boot == seen.report.boot && seen.report.sequence <= known_report.sequence)
         return;
+    note_return_of_peer(state, seen, fact);
     // Within one life an agent forgets nothing, so a lower position is one that it has corrected.
     const bool is_same_life = known_report.boot == seen.report.boot;
     if (!lineage.value.empty()) known_report.lineage = lineage;
@@ -264,6 +265,7 @@ void fold_exit(State& state, const EtcdExited& seen) {
     facts.last_exit = seen.exit;
     facts.exited_at = state.now;
     ++facts.exits;
+    facts.damage.clear();
     facts.space.wasteful_since.reset();
     note_repeated_exit(state, seen.exit);
     forget_examination(state);
@@ -341,6 +343,7 @@ struct Fold {
     void operator()(const HealthChecked& seen) const {
         Facts& facts = state.facts;
         facts.health_problem = seen.problem;
+        facts.damage = facts.etcd_running ? seen.damage : "";
         if (!seen.storage_fails)
             facts.storage_fails_since.reset();
         else if (!facts.storage_fails_since)

@@ -7,6 +7,7 @@
 #include "core/facts/evidence.hpp"
 #include "core/facts/generation.hpp"
 #include "core/lifecycles/table.hpp"
+#include "core/rules/damage.hpp"
 #include "core/rules/found_etcd.hpp"
 #include "core/rules/intent.hpp"
 #include "core/rules/operations.hpp"
@@ -35,8 +36,9 @@ bool reattachment_is_pending(const State& state) {
 }
 bool agent_is_stopping(const State& state) { return state.facts.stop_requested; }
 bool stop_is_unwanted(const State& state) {
-    return agent_is_stopping(state) || !(stop_is_deferred(state) || generation_is_unwanted(state) ||
-                                         defragmentation_is_due(state));
+    return agent_is_stopping(state) ||
+           !(stop_is_deferred(state) || generation_is_unwanted(state) ||
+             damage_needs_a_restart(state) || defragmentation_is_due(state));
 }
 bool own_learner_answers(const State& state) {
     const ProbeFact* own = state.facts.probes.find(state.facts.settings.self);
@@ -238,7 +240,7 @@ bool hand_over_is_due(const State& state) {
 }
 bool stop_is_wanted(const State& state) { return !stop_is_unwanted(state); }
 bool stop_only_defragments(const State& state) {
-    return !stop_is_deferred(state) && !generation_is_unwanted(state);
+    return !stop_is_deferred(state) && !generation_is_unwanted(state) && state.facts.damage.empty();
 }
 
 using RestartTurn = Turn<RestartState>;
@@ -288,6 +290,8 @@ constexpr Rule<RestartState> rules[] = {
            "the new configuration does not work here yet; takes the turn, which limits its trial"},
     {Y04,  idle,     turn_is_abandoned,          end_turn,  idle,
            "the replica with the turn did not come back; frees the turn"},
+    {Y24,  idle,     damage_needs_a_restart,     note_time, waiting,
+           "etcd could not start again from its files; waits for its turn to stop, so that the data is replaced"},
     {Y19,  idle,     defragmentation_is_due,     note_time, waiting,
            "much of this member's database file is unused; waits for its turn to defragment it"},
 

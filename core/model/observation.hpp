@@ -98,6 +98,7 @@ struct CancelRequested {
 struct HealthChecked {
     std::string problem;         // empty: there is none
     bool storage_fails = false;  // etcd's files are gone, or its disk takes no writes or hangs
+    std::string damage = {};     // why etcd could not start again from its files, while it runs
     bool operator==(const HealthChecked&) const = default;
 };
 // The former data on this replica's volume, newest first. Posted when next_deletion()

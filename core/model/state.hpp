@@ -252,6 +252,7 @@ struct Facts {
     std::optional<SyncsTimed> syncs;
     std::optional<PrepareGeneration> prepared_generation;  // the last one that was done
     std::optional<Instant> storage_fails_since;            // HealthChecked::storage_fails
+    std::string damage;                                    // HealthChecked::damage
     bool operator==(const Facts&) const = default;
 };
 

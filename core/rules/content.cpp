@@ -85,4 +85,16 @@ bool doubt_is_work(const State& state) {
     return open && leader_of(state.facts) == state.facts.settings.self;
 }
 
+bool hashes_differ(const ContentHash& one, const ContentHash& other) {
+    return one.answered && other.answered && one.compact_revision == other.compact_revision &&
+           one.hash != other.hash;
+}
+
+bool replaces_initial_check(const ContentHash& own, const SmallMap<Ordinal, ContentHash>& theirs,
+                            std::size_t other_voters) {
+    return theirs.size() == other_voters && std::ranges::none_of(theirs, [&](const auto& one) {
+               return hashes_differ(own, one.second);
+           });
+}
+
 }  // namespace quorate

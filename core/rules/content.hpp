@@ -9,6 +9,14 @@ namespace quorate {
 // A CORRUPT alarm stands, or `content_is_undecided` holds.
 bool content_is_doubted(const Facts& facts);
 
+// Hashes after different compactions are not comparable.
+bool hashes_differ(const ContentHash& one, const ContentHash& other);
+
+// Whether etcd may start without its initial corruption check, because the agents have made it:
+// each of the other voters has given a hash, and none differs from that of this member.
+bool replaces_initial_check(const ContentHash& own, const SmallMap<Ordinal, ContentHash>& theirs,
+                            std::size_t other_voters);
+
 // When so many new learners in a row differ from the leader, the cause is not in the learners.
 inline constexpr std::uint32_t learners_differed_most = 2;
 

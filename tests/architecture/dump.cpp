@@ -11,6 +11,7 @@
 #include "core/rules/etcd_versions.hpp"
 #include "core/rules/recovery_table.hpp"
 #include "core/rules/volume_table.hpp"
+#include "core/server/rules.hpp"
 
 namespace quorate {
 namespace {
@@ -47,6 +48,16 @@ Json volume() {
         rows.push_back({{"id", id_of(row.rule)},
                         {"when", row.when},
                         {"verdict", name_of_enumerator(row.verdict)},
+                        {"because", row.because}});
+    return rows;
+}
+
+Json of_server(std::span<const server::RowText> table) {
+    Json rows = Json::array();
+    for (const server::RowText& row : table)
+        rows.push_back({{"id", name_of_enumerator(row.rule)},
+                        {"when", row.when},
+                        {"do", row.action},
                         {"because", row.because}});
     return rows;
 }
@@ -118,6 +129,8 @@ int main() {
     Json everything = {{"lifecycles", lifecycles()},
                        {"volume", volume()},
                        {"recovery", recovery()},
+                       {"standing", of_server(server::standing_table())},
+                       {"calls", of_server(server::call_table())},
                        {"planner", reasons_from(RuleId::N01)},
                        {"looks", reasons_from(RuleId::E01)},
                        {"gates", reasons_from(RuleId::U01)},

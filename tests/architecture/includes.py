@@ -49,7 +49,7 @@ ARROWS = {
     "adapters/peer": EDGE + ["adapters/http", "adapters/pki", "core/consensus"],
     "adapters/server/peers": EDGE + ["adapters/http", "adapters/machine", "adapters/peer", "adapters/pki",
                                 "adapters/process", "core/consensus", "core/server"],
-    "adapters/pki": EDGE + ["adapters/machine", "core/consensus"],
+    "adapters/pki": EDGE + ["adapters/machine", "core/consensus", "core/rules"],
     "adapters/process": EDGE + ["core/rules"],
     "adapters/revisions": EDGE + ["adapters/disk", "adapters/etcd", "adapters/pki", "core/rules"],
     "adapters/revisions/import": EDGE + ["adapters/disk", "adapters/etcd", "adapters/object_store",

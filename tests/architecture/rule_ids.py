@@ -20,7 +20,7 @@ def dump(program):
 def rules_of(tables):
     """{id: reason} of all tables."""
     rows = [row for lifecycle in tables["lifecycles"] for row in lifecycle["rules"]]
-    for kind in ("volume", "recovery", "planner", "looks", "gates"):
+    for kind in ("volume", "recovery", "planner", "looks", "gates", "standing", "calls"):
         rows += tables[kind]
     return {row["id"]: row["because"] for row in rows if row["id"]}
 
@@ -29,7 +29,7 @@ def problems(tables, sources):
     """`sources`: {name: text} of the unit tests."""
     named = set()
     for text in sources.values():
-        named |= set(re.findall(r"\b[A-Z]\d\d\b", text))
+        named |= set(re.findall(r"\b(?:SV|[A-Z])\d\d\b", text))
     for rule, because in rules_of(tables).items():
         if rule not in named:
             yield f"{rule} ({because}) is named by no unit test"

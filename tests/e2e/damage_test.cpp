@@ -193,6 +193,17 @@ TEST_F(Damage, AFlippedBitInAWalRecordIsFoundBeforeEtcdStarts) {
     EXPECT_FALSE(cluster().has_set_aside(2, "wal-damaged")) << "etcd had to find it";
 }
 
+TEST_F(Damage, AFlippedBitUnderARunningEtcdIsFoundByTheScrub) {
+    form({.set = {"hash_check_period=1s"}});
+    const std::string id = cluster().member_id(2);
+    const fs::path segment = disk::segments_of(cluster().disk(2)).front();
+    const disk::Frame early = disk::frames_of(segment).at(5);
+    disk::flip_bit(segment, early.offset + early.size / 2);
+    cluster().await_replaced(2, id);
+    cluster().await_steady(3);
+    EXPECT_TRUE(has_set_aside(2, "damaged"));
+}
+
 TEST_F(Damage, ValueBytesChangedInsideTheDbAreFoundByComparison) {
     form();
     replaced_after_a_changed_value(1);

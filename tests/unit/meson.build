@@ -25,7 +25,7 @@ test('core', executable('core_test',
   'core/rules/backup_health_test.cpp', 'core/rules/partial_restore_test.cpp',
   'core/rules/found_etcd_test.cpp', 'core/rules/slow_disks_test.cpp', 'core/rules/checkup_test.cpp',
   'core/rules/adoption_test.cpp',
-  'core/rules/pod_adoption_test.cpp', 'core/rules/membership_repair_test.cpp',
+  'core/rules/pod_adoption_test.cpp', 'core/rules/membership_repair_test.cpp', 'core/rules/damage_test.cpp',
   include_directories: root, override_options: in_eights, link_with: [core_engine, core_checkup], dependencies: gtest_main), suite: ['unit', 'short'])
 
 test('core_consensus', executable('core_consensus_test', 'core/consensus/participant_test.cpp',
@@ -57,6 +57,9 @@ test('former_store', executable('former_store_test', 'core/rules/former_store_te
 
 test('pod_start', executable('pod_start_test', 'core/rules/pod_start_test.cpp',
   include_directories: root, link_with: core_rules, dependencies: gtest_main), suite: ['unit', 'short'])
+
+test('processes', executable('processes_test', 'core/rules/processes_test.cpp',
+  include_directories: root, link_with: core_process, dependencies: gtest_main), suite: ['unit', 'short'])
 
 test('replay', executable('replay_test', 'replay/replay_test.cpp',
   include_directories: root, link_with: replay_lib, dependencies: gtest_main), suite: ['unit', 'short'])

@@ -16,7 +16,8 @@ ReplicaHealth::ReplicaHealth(Loop& loop, const AgentConfig& config, Tasks& tasks
       tasks_(tasks),
       prober_(prober),
       post_(std::move(hooks.post)),
-      health_(loop, config, members, prober) {
+      health_(loop, config, members, prober),
+      scrub_(loop, config) {
     if (config.certificates)
         certificates_.emplace(loop, tasks, *config.certificates, std::move(hooks.certificates));
 }
@@ -61,6 +62,12 @@ bool ReplicaHealth::etcd_is_refused() const {
 
 void ReplicaHealth::start() {
     if (certificates_) certificates_->start();
+}
+
+void ReplicaHealth::tick(const State& state, pid_t etcd) {
+    health_.tick(state, etcd);
+    scrub_.tick(etcd, own_status());
+    if (scrub_.damage() != posted_verdict_.damage) post_verdict(state);
 }
 
 void ReplicaHealth::preview(const State& state, Observation& observation) {
@@ -133,7 +140,7 @@ void ReplicaHealth::post_verdict(const State& state) {
     const std::vector<Finding> all = problems(state);
     const Finding* unready = first_unready(all);
     const HealthChecked verdict{unready != nullptr ? unready->what : health_.doubt(state),
-                                health_.storage_fails()};
+                                health_.storage_fails(), scrub_.damage()};
     if (std::exchange(posted_verdict_, verdict) != verdict) post_(verdict);
 }
 

@@ -10,6 +10,7 @@
 
 #include "adapters/agent/certificates.hpp"
 #include "adapters/agent/health/health.hpp"
+#include "adapters/agent/health/scrub.hpp"
 #include "adapters/agent/prober.hpp"
 #include "core/model/observation.hpp"
 
@@ -35,7 +36,7 @@ class ReplicaHealth {
                                  const std::vector<std::string>& etcd_trusts) const;
 
     void start();
-    void tick(const State& state, pid_t etcd) { health_.tick(state, etcd); }  // every second
+    void tick(const State& state, pid_t etcd);  // every second
     // Call it before the core gets the observation. It may add a cause, or post another first.
     void preview(const State& state, Observation& observation);
     // Posts HealthChecked if the verdict has changed, and cleans up after an ended operation.
@@ -55,6 +56,7 @@ class ReplicaHealth {
     const Prober& prober_;
     const std::function<void(Observation)> post_;
     Health health_;
+    Scrub scrub_;
     std::optional<Certificates> certificates_;
     std::optional<Finding> refused_stamp_;
     HealthChecked posted_verdict_;

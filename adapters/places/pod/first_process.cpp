@@ -23,6 +23,7 @@
 #include "adapters/process/keeper.hpp"
 #include "adapters/process/output_spool.hpp"
 #include "adapters/status/pages.hpp"
+#include "core/rules/first_process.hpp"
 
 namespace quorate::pod {
 namespace {
@@ -56,15 +57,11 @@ class FirstProcess {
 
   private:
     static constexpr Span ran_well = seconds(10);  // so long a life resets the back-off
-    // So many deaths by a signal in a row do not end a container in which no etcd runs. The kubelet
-    // may wait five minutes before it starts a container again, and a restore would wait with it.
-    static constexpr std::uint32_t kills_hidden_max = 3;
     // Both together stay below the 3 s that the kubelet waits for the readiness probe.
     static constexpr Span agent_patience = seconds(1);
     static constexpr Span etcd_patience = seconds(1);
     static constexpr Span hung_after = minutes(1);
-    // After SIGTERM, so many more agents may try to stop etcd in order. Each has so long to start.
-    static constexpr std::uint32_t last_agents_max = 3;
+    // After SIGTERM, each further agent has so long to start.
     static constexpr Span last_start_limit = seconds(10);
 
     bool etcd_runs() const { return process::running_process(spec_.paths.etcd_pid).has_value(); }
@@ -109,24 +106,22 @@ class FirstProcess {
         const bool by_our_signal = is_ending_ && exit.signal == SIGTERM;
         const int code = exit.signal == 0 || by_our_signal ? exit.status : 128 + exit.signal;
         const bool had_started = present(socket_);
-        const bool ended_in_order = code == 0 && agent_got_sigterm_ && had_started;
-        if (had_started && clock::since_boot() >= started_at_ + ran_well)
-            failures_ = last_agents_ = 0;
         reap_orphans();
-        const bool kubelet_must_know = code != 0 && (code < 128 || failures_ >= kills_hidden_max);
-        if (code != 0) ++failures_;
-        if (ended_in_order || (!etcd_runs() && (is_ending_ || kubelet_must_know)))
-            end(code);
-        else if (is_ending_)
-            let_next_agent_stop_etcd();
-        else
-            return true;
-        return false;
+        const AfterAgent next = after_agent_end(
+            ends_, {.code = code,
+                    .was_in_order = code == 0 && agent_got_sigterm_ && had_started,
+                    .ran_well = had_started && clock::since_boot() >= started_at_ + ran_well,
+                    .etcd_runs = etcd_runs(),
+                    .pod_is_ending = is_ending_});
+        carry_out(next, code);
+        return next == AfterAgent::start_next_agent;
     }
 
-    void let_next_agent_stop_etcd() {
-        if (++last_agents_ > last_agents_max) return stop_etcd();
-        agent_.stop([this] { agent_.allow_start(true); });  // ends a back-off
+    void carry_out(AfterAgent next, int code) {
+        if (next == AfterAgent::end_container) end(code);
+        if (next == AfterAgent::stop_etcd) stop_etcd();
+        if (next == AfterAgent::start_last_agent)
+            agent_.stop([this] { agent_.allow_start(true); });  // ends a back-off
     }
 
     void stop_etcd() {
@@ -149,7 +144,7 @@ class FirstProcess {
         }
         is_ending_ = true;
         migration_.leave([] {});  // it opens the old store again
-        if (!agent_.running()) return etcd_runs() ? let_next_agent_stop_etcd() : end(0);
+        if (!agent_.running()) return carry_out(after_stop_without_agent(ends_, etcd_runs()), 0);
         agent_got_sigterm_ = true;
         agent_.signal(number);
     }
@@ -249,8 +244,7 @@ class FirstProcess {
     http::Client agent_client_;
     Instant started_at_;
     std::optional<Instant> silent_since_;
-    std::uint32_t failures_ = 0;
-    std::uint32_t last_agents_ = 0;
+    AgentEnds ends_;
     int exit_code_ = 0;
     bool is_ending_ = false;
     bool agent_got_sigterm_ = false;

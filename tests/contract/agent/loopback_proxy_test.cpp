@@ -1,4 +1,4 @@
-// The proxy between real sockets, and the states in which it listens.
+// The proxy between real sockets.
 #include "adapters/agent/loopback_proxy.hpp"
 
 #include <arpa/inet.h>
@@ -161,34 +161,6 @@ TEST_F(ProxyOnLoopback, EndsAConnectionToAFormerLeader) {
     const FileDescriptor next = listener_at(0, false);
     proxy.forward_to(url_at(port_of(next)));
     EXPECT_TRUE(is_closed_by_its_peer(client));
-}
-
-TEST(OwnMemberIsReplaced, FromTheEndOfItsEtcdUntilTheNextOneVotes) {
-    State state;
-    MemberStatus own;
-    state.replica.phase = ReplicaPhase::serving;
-    EXPECT_FALSE(own_member_is_replaced(state, own, false));
-    state.replica.phase = ReplicaPhase::setting_aside;
-    EXPECT_TRUE(own_member_is_replaced(state, own, false));
-    state.replica.phase = ReplicaPhase::serving;
-    state.facts.etcd_running = true;
-    EXPECT_TRUE(own_member_is_replaced(state, own, true));
-    own.answers = own.learner = true;
-    EXPECT_TRUE(own_member_is_replaced(state, own, false));
-    own.learner = false;
-    EXPECT_FALSE(own_member_is_replaced(state, own, true));
-}
-
-TEST(OtherLeader, IsNotThatOfASecondCluster) {
-    Facts facts;
-    facts.record.emplace().cluster_id = ClusterId{7};
-    MemberStatus& status = facts.probes[Ordinal{1}].status;
-    status.serves = true;
-    status.member_id = status.leader = MemberId{5};
-    status.cluster_id = ClusterId{8};
-    EXPECT_EQ(other_leader(facts), std::nullopt);
-    status.cluster_id = ClusterId{7};
-    EXPECT_EQ(other_leader(facts), Ordinal{1});
 }
 
 }  // namespace

@@ -1,4 +1,5 @@
 test('journal', executable('journal_test', 'files_test.cpp', 'views_test.cpp', 'exports_test.cpp',
+  'server_journal_test.cpp',
   include_directories: root, override_options: together,
   link_with: [adapters_journal, test_process], dependencies: gtest), suite: 'contract', timeout: 300)
 test('journal_releases', executable('journal_releases_test', 'releases_test.cpp',

@@ -1,5 +1,5 @@
 test('revisions', executable('revisions', 'archive_test.cpp', 'deltas_test.cpp', 'kine_test.cpp', 'kine_writer_test.cpp', 'filter_test.cpp', 'packing_test.cpp', 'retention_test.cpp', 's3_test.cpp', 'schedule_test.cpp', 'snapshot_test.cpp', 'tail_test.cpp', 'prune_test.cpp',
-  'went_back_test.cpp', 'running_db_test.cpp',
+  'went_back_test.cpp', 'running_db_test.cpp', '../disk/files.cpp',
   include_directories: root, override_options: together,
   link_with: [adapters_pki, adapters_backup_run, adapters_import, test_etcd, test_kine], dependencies: [gtest_main]),
   env: {'QUORATE_BINARY': quorate.full_path()}, depends: quorate, suite: 'contract', timeout: 150,

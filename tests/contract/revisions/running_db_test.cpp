@@ -9,6 +9,7 @@
 #include <random>
 #include <thread>
 
+#include "tests/contract/disk/files.hpp"
 #include "tests/support/etcd.hpp"
 
 namespace quorate::revisions {
@@ -32,6 +33,15 @@ struct RunningMember : testing::Test {
                                   patience));
         }
         return must(client().put("the end", "", patience));
+    }
+    std::string scrubbed() { return scrub_running_member(data(), data() / "member/wal").value(); }
+    // The middle of a log that has some hundred entries, all of which the db has applied.
+    std::pair<std::filesystem::path, std::uint64_t> middle_of_log() {
+        for (int i = 0; i < 100; ++i)
+            must(client().put("key", std::string(2000, 'x'), patience));
+        EXPECT_TRUE(hash_running_db(data(), must(client().put("the end", "", patience))));
+        const auto segment = data() / "member/wal/0000000000000000-0000000000000000.wal";
+        return {segment, 50 * 2048};
     }
     void expect_etcds_hash(Revision at) {
         const auto of_file = hash_running_db(data(), at);
@@ -65,6 +75,38 @@ TEST_F(RunningMember, HasEtcdsHashWhileClientsWrite) {
     });
     for (int i = 0; i < 40; ++i)
         ASSERT_EQ(hash_running_db(data(), at).value().hash, expected);
+}
+
+TEST_F(RunningMember, AScrubFindsNoFaultTwiceWhileClientsWrite) {
+    const std::jthread writer([&](const std::stop_token& stop) {
+        for (std::minstd_rand random{8}; !stop.stop_requested();)
+            write(5, random);
+    });
+    std::string last;
+    for (int i = 0; i < 20; ++i) {
+        const std::string fault = scrubbed();
+        ASSERT_TRUE(fault.empty() || fault != std::exchange(last, fault)) << fault;
+        write(1, dice);
+    }
+}
+
+TEST_F(RunningMember, AScrubFindsAFlippedBitInTheLog) {
+    const auto [segment, offset] = middle_of_log();
+    EXPECT_EQ(scrubbed(), "");
+    disk::flip_bit(segment, offset);
+    EXPECT_NE(scrubbed().find(segment.string()), std::string::npos) << scrubbed();
+}
+
+TEST_F(RunningMember, AScrubFindsASectorOfZerosThatLooksLikeATornTail) {
+    const auto [segment, offset] = middle_of_log();
+    disk::overwrite(segment, offset, std::string(512, '\0'));
+    EXPECT_NE(scrubbed().find("the WAL ends at"), std::string::npos) << scrubbed();
+}
+
+TEST_F(RunningMember, AScrubFindsPagesOfTheDbThatAreOverwritten) {
+    middle_of_log();
+    disk::overwrite(data() / "member/snap/db", 100 << 10, std::string(64 << 10, '\0'));
+    EXPECT_NE(scrubbed().find("the db is damaged"), std::string::npos) << scrubbed();
 }
 
 // Keys are put and deleted again, and compactions remove both records while the file is read.
