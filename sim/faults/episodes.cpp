@@ -23,7 +23,7 @@ bool begins_with_a_step(Fault fault) {
     return fault == Fault::fill || fault == Fault::store || fault == Fault::stuck_claim ||
            fault == Fault::multi_attach || fault == Fault::force_delete ||
            fault == Fault::rollout || fault == Fault::quota || fault == Fault::zone_loss ||
-           fault == Fault::copy_machine;
+           fault == Fault::copy_machine || fault == Fault::take_over;
 }
 
 }  // namespace
@@ -59,6 +59,11 @@ void Episodes::note_in_a_repair(Fault fault) {
 bool Episodes::apply(const Episode& episode) {
     if (world_.has_host() ? needs_servers(episode.fault) : needs_a_host(episode.fault))
         return false;
+    // A volume that is saved during a split would bring that split back.
+    const bool changes_the_truth = kind_of(episode.fault).fault_class == FaultClass::transient
+                                       ? episode.fault == Fault::save
+                                       : episode.fault != Fault::copy_machine;
+    if (world_.servers.is_split() && changes_the_truth) return false;
     const bool waits = episode.fault == Fault::fill;
     if (kind_of(episode.fault).lasts_most == Span{} && !waits) return apply_now(episode);
     if (begins_with_a_step(episode.fault) && !apply_now(episode)) return false;
@@ -98,6 +103,8 @@ bool Episodes::apply_now(const Episode& episode) {
             return world_.servers.crash(one);
         case Fault::copy_machine:
             return world_.servers.copy(one, episode.other);
+        case Fault::take_over:
+            return world_.servers.begin_take_over(one);
         case Fault::move_address:
             return world_.servers.move_address(one);
         case Fault::crash:
@@ -347,7 +354,6 @@ bool Episodes::apply_now(const Episode& episode) {
         case Fault::staggered:
         case Fault::bad_storage:
         case Fault::pause_server:
-        case Fault::take_over:
         case Fault::count_:
             break;
     }

@@ -1,6 +1,7 @@
 #include "sim/lock_out/life.hpp"
 
 #include <algorithm>
+#include <cstdlib>
 #include <map>
 #include <optional>
 #include <set>
@@ -41,7 +42,7 @@ class RobbedCluster {
             run_command();
         expect(is_locked_out_, "the lock-out is refused without a fault");
         pass(seconds(20));
-        check_the_end();
+        if (life_.broken.empty()) check_the_end();
         return life_;
     }
 
@@ -318,7 +319,7 @@ class RobbedCluster {
         if (is_locked_out_ && sent.from != stolen_)
             for (const Posted& posted : sent.sending.batch.messages)
                 listen(sent.from, posted.message);
-        const std::size_t to = std::stoul(sent.sending.address);
+        const std::size_t to = std::strtoul(sent.sending.address.c_str(), nullptr, 10);
         const Machine& receiver = machines_[to];
         server::Answered answer{sent.sending.to, sent.sending.address,
                                 seen_at(sent.from, receiver.name.replica, receiver.chain)};

@@ -31,7 +31,14 @@ void Agreement::loaded(const consensus::Acceptor& acceptor) {
         acceptor.accepted ? growth_of(*acceptor.accepted) : consensus::GrowthCounts{};
 }
 
-void Agreement::copy_takes_part() { rolled_back_at_ = world_.kernel.now; }
+// S30. Without such evidence the server cannot know that it speaks with a copy, whose acceptor may
+// lack promises as one does that went back.
+void Agreement::copy_takes_part(std::uint8_t at, std::uint8_t original, const char* evidence) {
+    if (evidence != nullptr)
+        findings_.report("S30",
+                         name(at) + " takes a copy for " + name(original) + ", which " + evidence);
+    rolled_back_at_ = world_.kernel.now;
+}
 
 // S26: only a list that was chosen removes a server.
 void Agreement::removed(const consensus::ServerName& server, bool is_apart) {

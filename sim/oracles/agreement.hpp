@@ -20,8 +20,9 @@ class Agreement : private PartOfOracles {
 
     void loaded(const consensus::Acceptor& acceptor);  // a server starts with it
     void synced(const consensus::Acceptor& acceptor);
-    // A copy of a machine is taken for its original, whose later promises it lacks.
-    void copy_takes_part();
+    // A copy of a machine is taken for its original, whose later promises it lacks. `evidence`:
+    // what that original has done to show the mistake; null: nothing.
+    void copy_takes_part(std::uint8_t at, std::uint8_t original, const char* evidence);
     // The server sets all its data aside. `is_apart`: Servers::is_apart().
     void removed(const consensus::ServerName& server, bool is_apart);
     void round_begins(std::uint8_t o) { index_before_round_[o] = newest_.rank.index; }

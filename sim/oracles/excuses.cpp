@@ -163,11 +163,6 @@ constexpr ExcuseRow excuses[] = {
      "quorum needs it, writes fail, reads go on, and no agent parks. An adoption does not end",
      "when a person acts: stop the replicas that do not serve, and follow `quorate status`. "
      "During an adoption, replace that member"},
-    {Excuse::unread_damage, ExcuseKind::gap, "L1",
-     "a file is damaged under a running etcd that does not read it again. No agent reads it either, "
-     "so the cluster is called healthy. If the quorum needs that member, the cluster parks at its "
-     "next start",
-     "at that start, which finds the damage"},
 };
 // clang-format on
 

@@ -53,7 +53,6 @@ enum class Excuse : std::uint8_t {
     owner_repairs,
     overdue_lock_out,
     another_history,
-    unread_damage,
     count_,
 };
 inline constexpr auto excuses_count = static_cast<std::size_t>(Excuse::count_);

@@ -296,7 +296,10 @@ Conclusion conclude(World& world, Operator person) {
     if (world.store.desired.replicas == 0) world.scale(3);
     const Span bound = bound_of(world.config.policy);
     bool recoverable = world.oracles.recoverable();
+    const bool was_split = world.servers.is_split();
     bool settled = settles_when_scaled(world, bound);
+    // The person has ended the split since, and has given up the volumes of one side.
+    if (was_split) recoverable = world.oracles.recoverable();
     // An order to rebuild may have been taken back since by a replica that holds more.
     // A change of the voters that an agent asked for before it could know of the last loss may have
     // taken effect since, and so may a restore that was committed before.

@@ -99,11 +99,12 @@ RunVerdict Course::end() {
         leave_out_of_the_story(after);
         const std::string why = break_one_more_thing(after);
         if (!why.empty()) {
-            const bool is_gap = world_.oracles.excused(
-                Excuse::unread_damage, "L1",
+            // The agent has reported the damage, and with so few replicas no quorum is intact.
+            const bool is_parked = world_.oracles.excused(
+                Excuse::quorum_lost, "L1",
                 serves_from_damaged_files(world_) && after.parked() &&
                     !after.oracles.recoverable() && after.oracles.found().empty());
-            end = {is_gap ? Ending::gap : Ending::did_not_settle, "one more failure: " + why,
+            end = {is_parked ? Ending::parked : Ending::did_not_settle, "one more failure: " + why,
                    end.settled_after};
         }
     }

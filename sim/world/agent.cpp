@@ -104,6 +104,7 @@ void Agent::start() {
     posted_desired_.reset();
     posted_deletion_.reset();
     posted_syncs_.reset();
+    has_found_damage_ = false;
     posted_record_ = false;
     posted_revision_ = RecordRevision{};
     posted_version_ = 0;
@@ -381,6 +382,7 @@ void Agent::look_at_former_data() {
 
 void Agent::probe() {
     look_at_former_data();
+    scrub();
     time_syncs();
     bool all_serve = true;  // a learner does not serve, and is probed as often [Prober::tick]
     for (const Ordinal ordinal : probed_) {

@@ -213,6 +213,7 @@ class Agent final : private PartOfWorld,
     // operations.cpp; nullopt: the command has succeeded.
     bool load_generation();
     void post_health();
+    void scrub();
     void time_syncs();
     void prepare_generation(const PrepareGeneration& body);
     std::optional<Refused> prepare_data(const PrepareData& body);
@@ -252,6 +253,8 @@ class Agent final : private PartOfWorld,
     OperationId generation_;  // that this life has started with
     GenerationFlaw flaw_ = GenerationFlaw::none;
     HealthChecked health_;
+    bool has_found_damage_ = false;
+    Instant scrubs_at_;
     bool kept_from_starting_ = false;
     VolumeJournal journal_;
     OwnEngine engine_;

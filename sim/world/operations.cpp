@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/base/mix.hpp"
+#include "core/rules/damage.hpp"
 #include "core/rules/slow_disks.hpp"
 #include "sim/world/world.hpp"
 
@@ -116,7 +117,21 @@ void Agent::report_health(const HealthChecked& health) {
 
 void Agent::post_health() {
     if (flaw_ == GenerationFlaw::refuses_writes) return post(HealthChecked{"etcd refuses writes"});
-    post(health_);
+    HealthChecked health = health_;
+    if (has_found_damage_) health.damage = "checksum mismatch in the WAL";
+    post(std::move(health));
+}
+
+// The simulated log has no size, so each scrub follows after the shortest pause.
+void Agent::scrub() {
+    if (world_.cluster.process(self_).life == Life::down) {
+        has_found_damage_ = false;
+        return;
+    }
+    if (world_.kernel.now < scrubs_at_ || !world_.cluster.serves(self_)) return;
+    scrubs_at_ = world_.kernel.now + scrub_period(world_.config.policy, {});
+    const bool is_damaged = world_.cluster.data(self_)->damage != Damage::none;
+    if (std::exchange(has_found_damage_, is_damaged) != is_damaged) post_health();
 }
 
 // A median shows a slow disk after half a minute. Until then no rule uses a measurement, so a life

@@ -92,6 +92,7 @@ void Servers::end(std::uint8_t slot) {
     Machine& machine = machines_[slot];
     ++machine.life;
     machine.node.reset();
+    machine.awaited.clear();
     machine.published.reset();
     machine.split_since.reset();
     machine.wake_at = {};
@@ -107,6 +108,13 @@ bool Servers::crash(std::uint8_t o) {
     machines_[o].starts_at = world_.kernel.now + unit_restarts_after;
     world_.agents[o]->leave_etcd();
     return true;
+}
+
+// The agent stops waiting for a server that stands still, which may carry the request out later.
+void Servers::abandon_overdue_requests(std::uint8_t o) {
+    for (const auto& [id, until] : std::map(machines_[o].awaited))
+        if (world_.kernel.now >= until && machines_[o].awaited.erase(id) > 0)
+            world_.agents[o]->store_answered({id, Unknown{"the server does not answer"}});
 }
 
 bool Servers::copy(std::uint8_t o, std::uint8_t beside) {
@@ -136,6 +144,7 @@ void Servers::ask_to_stop(std::uint8_t o, StopUrgency urgency) {
 
 void Servers::submit(std::uint8_t o, consensus::RequestId id, consensus::Change change,
                      Span within) {
+    if (answers(o) && id != unawaited) machines_[o].awaited[id] = world_.kernel.now + within;
     if (answers(o))
         take(o, server::Requested{{id, std::move(change), world_.kernel.now + within}});
     else if (id != unawaited)
@@ -162,7 +171,10 @@ void Servers::happen(const Happening& what) {
     if (what.kind == Kind::server_receipt) return answer(what.payload);
     Machine& machine = machines_[slot];
     if (what.guard != machine.life) return;
-    if (machine.is_frozen) return world_.kernel.schedule(milliseconds(100), what);
+    if (machine.is_frozen) {
+        abandon_overdue_requests(slot);
+        return world_.kernel.schedule(milliseconds(100), what);
+    }
     if (what.payload == agent_starts) return start_agent(slot);
     if (what.payload == server_wakes) {
         if (machine.wake_at > world_.kernel.now) return;
@@ -199,7 +211,7 @@ std::optional<server::CallAnswer> Servers::take(std::uint8_t slot, const server:
         if (machine.life == life) carry_out(slot, command);
     if (machine.life == life) publish(slot);
     for (consensus::RequestEnded& ended : effects.ended)
-        if (machine.life == life && ended.id != unawaited)
+        if (machine.life == life && machine.awaited.erase(ended.id) > 0)
             world_.agents[slot]->store_answered(std::move(ended));
     if (machine.life == life && effects.must_load) load(slot);
     return machine.life == life ? std::move(effects.answer) : std::nullopt;
@@ -221,6 +233,10 @@ void Servers::follow_rounds(std::uint8_t slot) {
     Machine& machine = machines_[slot];
     if (!machine.node->participant) return;
     const consensus::Participant& participant = *machine.node->participant;
+    // The copy of the only server knows no other machine, so it is a cluster of its own.
+    if (const auto& accepted = participant.acceptor().accepted;
+        slot == copy_slot && accepted && accepted->acceptors.size() == 1)
+        return;
     const std::uint8_t o = replica_of(slot);
     const auto note_round = [&](const consensus::Ballot& ballot) {
         if (ballot.proposer == machine.entropy && std::exchange(machine.round, ballot) != ballot)

@@ -60,6 +60,10 @@ class Servers : private PartOfWorld {
     void forget(std::uint8_t o);                   // the machine is no server any more
     void tend();                                   // twice a second
     bool scale(std::uint32_t replicas);
+    bool begin_take_over(std::uint8_t o);
+    // From the fault "take over" until one side is left. The oracles follow one side, so meanwhile
+    // no fault destroys data, and no person changes the cluster otherwise.
+    bool is_split() const { return is_split_; }
     bool give_up();  // the servers that one of them misses
 
     // The truth, which no server can see as a whole (servers_truth.cpp).
@@ -92,8 +96,9 @@ class Servers : private PartOfWorld {
 
         std::optional<server::Node> node;  // absent: no process runs
         std::uint64_t life = 0;
-        std::uint64_t entropy = 0;  // of its participant
-        Instant starts_at;          // after a crash
+        std::uint64_t entropy = 0;                        // of its participant
+        Instant starts_at;                                // after a crash
+        std::map<consensus::RequestId, Instant> awaited;  // by the agent, each until then
         Instant started_at;
         Instant wake_at;
         consensus::Ballot round;  // the last one that it has begun
@@ -138,6 +143,7 @@ class Servers : private PartOfWorld {
     void follow_rounds(std::uint8_t slot);
     void publish(std::uint8_t slot);
     void carry_out(std::uint8_t slot, server::Command command);
+    void abandon_overdue_requests(std::uint8_t o);
     void start_agent(std::uint8_t o);
     void later(std::uint8_t slot, Kind kind, Span after, std::uint32_t payload);
 
@@ -156,6 +162,7 @@ class Servers : private PartOfWorld {
     void list_next_server();
     void hand_out_names(const consensus::Proposal& chosen);
     void take_over(std::uint8_t o);
+    bool split_goes_on() const;
     void choose_a_side();
 
     // servers_truth.cpp
@@ -177,6 +184,7 @@ class Servers : private PartOfWorld {
     std::map<consensus::ServerId, consensus::KeyChain> sponsors_;
     std::uint64_t last_id_ = 0;
     Instant lists_at_;  // the person has asked to list a server, and waits until then
+    bool is_split_ = false;
     std::array<bool, Network::size> has_approved_ = {};  // in the present fault "take over"
 };
 

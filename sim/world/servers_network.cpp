@@ -132,8 +132,6 @@ void Servers::deliver(std::uint32_t index) {
     end_call(std::min(delay, left), std::move(answer));
 }
 
-// S30. Otherwise the server cannot know that it speaks with a copy, whose acceptor may lack
-// promises as one does that went back.
 void Servers::check_welcome(const Call& call, std::uint8_t to) {
     const Instant now = world_.kernel.now;
     if (call.from != copy_slot) {
@@ -141,14 +139,13 @@ void Servers::check_welcome(const Call& call, std::uint8_t to) {
         return;
     }
     if (!copy_) return;
-    const std::string subject = "server " + std::to_string(int{to}) + " takes a copy for server " +
-                                std::to_string(int{copy_->of});
-    if (const Instant at = machines_[to].welcomed_at[copy_->of];
-        at != Instant{} && now < at + consensus::silent_after)
-        world_.oracles.report("S30", subject + ", which has just called it");
-    if (copy_->answered_at != Instant{} && copy_->answered_at < call.sent_at)
-        world_.oracles.report("S30", subject + ", which has answered the copy");
-    world_.oracles.agreement().copy_takes_part();
+    const Instant called_at = machines_[to].welcomed_at[copy_->of];
+    const bool has_called = called_at != Instant{} && now < called_at + consensus::silent_after;
+    const bool has_answered = copy_->answered_at != Instant{} && copy_->answered_at < call.sent_at;
+    world_.oracles.agreement().copy_takes_part(to, copy_->of,
+                                               has_called     ? "has just called it"
+                                               : has_answered ? "has answered the copy"
+                                                              : nullptr);
 }
 
 void Servers::answer(std::uint32_t index) {

@@ -123,7 +123,25 @@ void Servers::tend() {
             has_approved_[o] = false;
     }
     choose_a_side();
+    if (is_split_) is_split_ = split_goes_on();
     list_next_server();
+}
+
+// A person takes over on a server that has its data, and first lets an operation end.
+bool Servers::begin_take_over(std::uint8_t o) {
+    const auto& record = newest_.state.record;
+    if (!is_acceptor(o) || newest_.acceptors.size() < 2 || !world_.cluster.serves(o) ||
+        world_.oracles.has_lost(o) || world_.owner.has_members() || !record || record->rebuild ||
+        (record->operation && !has_ended(*record->operation)))
+        return false;
+    return is_split_ = true;
+}
+
+bool Servers::split_goes_on() const {
+    for (std::uint8_t o = 0; o < Network::size; ++o)
+        if (world_.faults.goes_on(Fault::take_over, o) || (machines_[o].is_on && is_apart(o)))
+            return true;
+    return false;
 }
 
 // The person takes the servers beyond a partition for lost, and approves the rebuild.
@@ -144,8 +162,7 @@ void Servers::take_over(std::uint8_t o) {
     }
 }
 
-// The servers of one side leave alone and join again. A side that has given the other up and has
-// not rebuilt has nothing that the other lacks.
+// The person stays with the side that the oracles follow. The others leave alone and join again.
 void Servers::choose_a_side() {
     std::vector<std::uint8_t> apart;
     bool is_due = false;
@@ -160,21 +177,8 @@ void Servers::choose_a_side() {
         if (reports && !machine.split_since) machine.split_since = world_.kernel.now;
         is_due |= reports && world_.kernel.now >= *machine.split_since + split_lasts;
     }
-    if (!is_due || apart.empty()) return;
-    const consensus::Proposal& theirs = *world_.volumes[apart.front()].acceptor->accepted;
-    const auto& record = newest_.state.record;
-    const bool has_rebuilt = record && (record->rebuild || !theirs.state.record ||
-                                        theirs.state.record->epoch < record->epoch);
-    std::vector<std::uint8_t> leaving = apart;
-    if (!has_rebuilt && theirs.rank.give_ups < newest_.rank.give_ups) {
-        leaving.clear();
-        for (std::uint8_t o = 0; o < Network::size; ++o)
-            if (const auto& stored = world_.volumes[o].acceptor;
-                stored && stored->accepted &&
-                stored->accepted->rank.give_ups > theirs.rank.give_ups)
-                leaving.push_back(o);
-    }
-    for (const std::uint8_t o : leaving) {
+    if (!is_due) return;
+    for (const std::uint8_t o : apart) {
         world_.say("PERSON lets server " + std::to_string(int{o}) + " leave alone and join again");
         world_.wipe(o);
         forget(o);

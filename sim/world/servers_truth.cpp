@@ -46,8 +46,9 @@ void Servers::note_side(std::uint8_t o) {
         bool& is_apart = volume.server->is_apart;
         if (!is_behind_a_living_side(accepted))
             is_apart = false;
-        else if (!is_apart && accepted.rank.give_ups < newest_.rank.give_ups && machines_[o].node)
-            is_apart = agreement_of(*machines_[o].node).has_majority;
+        else if (!is_apart && accepted.rank.give_ups < newest_.rank.give_ups)
+            is_apart =
+                is_split_ || (machines_[o].node && agreement_of(*machines_[o].node).has_majority);
     }
     world_.cluster.set_apart(o, is_apart(o));
 }
@@ -158,9 +159,13 @@ bool Servers::has_lost_its_quorum() const {
             highest = &*stored->accepted;
     }
     if (highest == nullptr || !consensus::is_quorum(left, *highest)) return true;
-    const auto first = static_cast<std::uint8_t>(highest->acceptors.front().replica.value);
-    return participant_of(first) != nullptr && participant_of(first)->went_back() &&
-           participant_of(first)->acceptor().accepted->rank == highest->rank;
+    // All volumes went back. Each server that remembers more waits for a person.
+    return std::ranges::any_of(world_.store.desired.ordinals(), [&](Ordinal replica) {
+        const consensus::Participant* one =
+            participant_of(static_cast<std::uint8_t>(replica.value));
+        return one != nullptr && one->went_back() &&
+               one->acceptor().accepted->acceptors == highest->acceptors;
+    });
 }
 
 std::optional<std::uint8_t> Servers::split_off() const {

@@ -465,6 +465,9 @@ std::string World::why_not_steady() const {
         if (agent.state().replica.phase != ReplicaPhase::serving)
             return "the agent of " + name + " is in phase " +
                    std::to_string(static_cast<int>(agent.state().replica.phase));
+        if (cluster.data(view.ordinal)->damage != Damage::none &&
+            (wanted >= 3 || agent.state().facts.damage.empty()))
+            return name + " serves from damaged files";
         if (!agent.says_ready()) return name + " is not reported ready";
         if (agent.state().lease.phase != LeasePhase::without)
             return "the agent of " + name + " still holds authority";

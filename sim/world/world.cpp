@@ -267,7 +267,8 @@ void World::starting(std::uint8_t ordinal, const EtcdData& data) {
     oracles.starting(ordinal, data);
 }
 void World::founding(std::uint8_t ordinal, const EtcdData& data) {
-    oracles.founding(ordinal, data);
+    if (!oracles.excused(Excuse::other_side, "S3", servers.is_apart(ordinal)))
+        oracles.founding(ordinal, data);
 }
 void World::established(std::uint8_t ordinal) {
     if (watched()) say("etcd " + std::to_string(int{ordinal}) + " leads");

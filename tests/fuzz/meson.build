@@ -12,6 +12,7 @@ foreach name, libraries : {
   'kubernetes_object': [adapters_kube],
   'log': [adapters_disk],
   'report': [adapters_peer],
+  'server_step': [adapters_servers],
   'signed_record': [adapters_machine],
   's3_answer': [adapters_object_store],
 }

@@ -142,6 +142,9 @@ def main():
     seed("signed_record", "forged", json.dumps({**record, "stage": "formed", "replicas": [], "mac": "0" * 64}, indent=1))
     seed("signed_record", "nested", '{"mac": "x", "a": ' + "[" * 100_000 + "]" * 100_000 + "}")
     seed("join_port", "forged", b"\x92\x01\x28\x08\x02\x12\x02ab\x1a\x20" + bytes(32))
+    greeting = b"\x0a\x0c\x0a\x06\x08\x01\x10\x0b\x18\x02\x10\x01\x18\x01"  # of server 1, after one give-up
+    for name, how, packet in (("batch", 0, b"\x82\x01\x0e" + greeting), ("receipt", 8, b"\x8a\x01\x0e" + greeting)):
+        seed("server_step", name, b"\x00" + struct.pack("<BH", how, len(packet)) + packet)
     seed("report", "small", b"\x08\x00\x10\x01\x1a\x00\x21" + bytes(8))
     seed("s3_answer", "error", "<Error><Code>A</Code><Message>expecting 'b'</Message><Region>b</Region></Error>")
     manifest = {"format": 1, "name": "x", "taken_at_us": 1, "cluster": "a", "epoch": 1, "member": "m", "etcd_version": "3.6.16",

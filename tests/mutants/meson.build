@@ -1,6 +1,6 @@
 # Seeded mistakes, and the runner that must find each. Built only on demand: `ninja tests/mutants/quorate-mutants`, or
 # by `tools/test --long mutants`. See docs/development/simulator.md.
-mutant_files = files('membership.mutants', 'evidence.mutants', 'identity.mutants', 'recovery.mutants', 'authority.mutants', 'process.mutants', 'alarms.mutants', 'content.mutants', 'progress.mutants', 'simulator.mutants', 'oracles.mutants', 'tables.mutants', 'operations.mutants', 'consensus.mutants', 'lock_out.mutants', 'kubeadm.mutants', 'space.mutants')
+mutant_files = files('membership.mutants', 'evidence.mutants', 'identity.mutants', 'recovery.mutants', 'authority.mutants', 'process.mutants', 'alarms.mutants', 'content.mutants', 'progress.mutants', 'simulator.mutants', 'oracles.mutants', 'tables.mutants', 'operations.mutants', 'consensus.mutants', 'lock_out.mutants', 'kubeadm.mutants', 'space.mutants', 'server.mutants')
 
 # The files that mutants change. generate.py fails if this list is not exact.
 mutated_core = [
@@ -15,6 +15,7 @@ mutated_core = [
   'core/lifecycles/request.cpp', 'core/lifecycles/restart.cpp', 'core/lifecycles/restore.cpp', 'core/lifecycles/rollout.cpp',
   'core/consensus/acceptor.cpp', 'core/consensus/change.cpp', 'core/consensus/participant.cpp',
   'core/consensus/key_list.cpp', 'core/consensus/lock_out.cpp', 'core/consensus/roster.cpp',
+  'core/rules/damage.cpp', 'core/server/sending.cpp', 'core/server/standing.cpp',
   'core/rules/server_adoption.cpp', 'core/rules/kubeadm_node.cpp', 'core/rules/admission.cpp']
 mutated_sim = [
   'sim/faults/episodes.cpp', 'sim/faults/weather.cpp', 'sim/oracles/commands.cpp', 'sim/oracles/contents.cpp', 'sim/oracles/detection.cpp', 'sim/oracles/identities.cpp',
@@ -38,12 +39,15 @@ mutants = custom_target('mutants',
 core_copies = []
 lifecycle_copies = []
 consensus_copies = []
+server_copies = []
 sim_copies = []
 foreach i : range(mutated_core.length())
   if mutated_core[i].startswith('core/lifecycles/')
     lifecycle_copies += mutants[1 + i]
   elif mutated_core[i].startswith('core/consensus/')
     consensus_copies += mutants[1 + i]
+  elif mutated_core[i].startswith('core/server/')
+    server_copies += mutants[1 + i]
   else
     core_copies += mutants[1 + i]
   endif
@@ -63,7 +67,11 @@ core_mutated = static_library('core_mutated', core_copies,
   include_directories: root, override_options: in_eights, build_by_default: false, dependencies: pure)
 lifecycles_mutated = static_library('lifecycles_mutated', lifecycle_copies, include_directories: root,
   dependencies: [lifecycle, boost], build_by_default: false)
-consensus_mutated = static_library('consensus_mutated', consensus_copies, '../../core/consensus/set_claim.cpp',
+consensus_mutated = static_library('consensus_mutated', consensus_copies, '../../core/consensus/contacts.cpp', '../../core/consensus/set_claim.cpp',
+  include_directories: root, override_options: in_eights, cpp_args: consensus_args, build_by_default: false,
+  dependencies: pure)
+server_mutated = static_library('server_mutated', server_copies, '../../core/server/calls.cpp',
+  '../../core/server/journal.cpp', '../../core/server/step.cpp', '../../core/server/view.cpp',
   include_directories: root, override_options: in_eights, cpp_args: consensus_args, build_by_default: false,
   dependencies: pure)
 sim_mutated = static_library('sim_mutated', sim_copies, 'mutated.cpp', include_directories: root,
@@ -71,7 +79,8 @@ sim_mutated = static_library('sim_mutated', sim_copies, 'mutated.cpp', include_d
 
 # link_whole: only code that is not mutated comes from the product's own libraries.
 quorate_mutants = executable('quorate-mutants', 'main.cpp', 'runner.cpp', mutants[0],
-  include_directories: root, link_whole: [core_mutated, lifecycles_mutated, consensus_mutated, sim_mutated], link_with: sim_lib,
+  include_directories: root, link_whole: [core_mutated, lifecycles_mutated, consensus_mutated, server_mutated, sim_mutated],
+  link_with: sim_lib,
   build_by_default: false, dependencies: optimized)
 
 # Without a compiler: each mutant still fits the sources, so the change that moves its place also repairs it.

@@ -40,9 +40,12 @@ TEST(Tape, AScenarioOfItIsTheSameLife) {
 
 TEST(Tape, EveryFaultIsDrawnInSomeLife) {
     std::set<Fault> drawn_ones;
-    for (std::uint64_t seed = 1; seed <= 2'000; ++seed)
-        for (const Episode& episode : drawn(seed).episodes)
+    TapeOptions options;
+    for (options.seed = 1; options.seed <= 2'100; ++options.seed) {
+        if (options.seed > 2'000) options.place = PlaceKind::servers;
+        for (const Episode& episode : draw_tape(options).episodes)
             drawn_ones.insert(episode.fault);
+    }
     for (std::size_t i = 0; i < faults_count; ++i) {
         const auto fault = static_cast<Fault>(i);
         EXPECT_EQ(is_drawn(fault), drawn_ones.count(fault) > 0) << kind_of(fault).verb;
@@ -81,6 +84,7 @@ TEST(Faults, OneFunctionEndsWhateverGoesOn) {
         const FaultKind& kind = kind_of(static_cast<Fault>(i));
         Config config;
         config.policy = quick_policy();
+        if (needs_servers(kind.fault)) config.place = PlaceKind::servers;
         World world(config);
         world.run_for(seconds(20));
         world.faults.begin(some(kind));
