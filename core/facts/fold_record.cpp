@@ -72,9 +72,10 @@ bool is_of_a_lost_history(const State& state, const ClusterRecord& seen) {
         known.replicas.find(self)->nonce != facts.stamped || !facts.etcd_running ||
         !serves(facts, self) || state.now < awake_since(facts))
         return false;
-    // with_later_entries() keeps an entry that is later here.
+    // with_later_entries() keeps an entry that is later here. An older release dates no entry.
     const RecordRevision changed_in = seen.replicas.find(self)->changed_in;
-    if (changed_in < known.replicas.find(self)->changed_in) return false;
+    if (changed_in == RecordRevision{} || changed_in < known.replicas.find(self)->changed_in)
+        return false;
     std::size_t members = 0;
     std::size_t replaced = 0;
     for (const auto& [replica, entry] : known.replicas) {
