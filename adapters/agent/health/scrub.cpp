@@ -5,6 +5,7 @@
 #include "adapters/clock/clock.hpp"
 #include "adapters/disk/file.hpp"
 #include "adapters/disk/separate_wal.hpp"
+#include "adapters/disk/wal.hpp"
 #include "adapters/revisions/running_db.hpp"
 #include "core/rules/damage.hpp"
 
@@ -13,6 +14,15 @@ namespace {
 
 // etcd ends a write within this time, or its member no longer serves.
 constexpr Span fault_is_confirmed_after = seconds(3);
+
+// The last segment has its full size from the start, also while it is nearly empty.
+std::uint64_t size_of_closed_segments(const std::filesystem::path& wal) {
+    const auto segments = disk::wal_segments(wal).value_or(std::vector<std::string>());
+    std::uint64_t size = 0;
+    for (std::size_t i = 0; i + 1 < segments.size(); ++i)
+        if (const auto file = disk::File::open(wal / segments[i])) size += file->size();
+    return size;
+}
 
 }  // namespace
 
@@ -28,7 +38,7 @@ void Scrub::tick(pid_t etcd, const MemberStatus& own) {
     tasks_.run([this, etcd, db = own.db_size, stop = stop_.get_token()] {
         const std::filesystem::path wal = disk::running_wal_of({config_.paths.volume});
         auto fault = revisions::scrub_running_member(config_.paths.volume / "etcd", wal, stop);
-        const Bytes size{db.value + allocated_below(wal).value_or(0)};
+        const Bytes size{db.value + size_of_closed_segments(wal)};
         return std::function<void()>([this, etcd, size, fault = std::move(fault)] {
             is_under_way_ = false;
             if (etcd == etcd_) ended(fault, size);
