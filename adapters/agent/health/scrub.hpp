@@ -9,6 +9,7 @@
 
 #include "adapters/base/loop.hpp"
 #include "adapters/config/agent_config.hpp"
+#include "core/model/members.hpp"
 
 namespace quorate::agent {
 
