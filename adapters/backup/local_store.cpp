@@ -111,6 +111,7 @@ void LocalStore::refresh() {
     if (!changes_ || !scanned_at_ || clock::since_boot() >= *scanned_at_ + scan_period)
         return scan();
     std::array<char, 16 << 10> buffer{};
+    // NOLINTNEXTLINE(clang-analyzer-unix.BlockInCriticalSection): the descriptor does not block.
     for (ssize_t size = 0; (size = ::read(changes_.get(), buffer.data(), buffer.size())) > 0;)
         for (std::size_t at = 0; at < static_cast<std::size_t>(size);) {
             inotify_event event{};

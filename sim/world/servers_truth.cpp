@@ -151,7 +151,7 @@ bool Servers::knows_the_newest(std::uint8_t o) const {
 bool Servers::has_lost_its_quorum() const {
     consensus::AcceptorSet left;
     const consensus::Proposal* highest = nullptr;
-    for (std::uint8_t o = 0; o < world_.store.desired.replicas; ++o) {
+    for (std::uint8_t o = 0; o < Network::size; ++o) {
         const auto& stored = world_.volumes[o].acceptor;
         if (!world_.desires(o) || !stored || stored->name.replica != Ordinal{o}) continue;
         left.push_back(stored->name);

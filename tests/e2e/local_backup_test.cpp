@@ -74,6 +74,7 @@ void write_ten_shares(int replicas) {
             std::this_thread::sleep_for(std::chrono::milliseconds(20));  // the period of sampling
         }
     });
+    // NOLINTNEXTLINE(bugprone-random-generator-seed): each run writes the same bytes.
     std::mt19937_64 random(1);  // NOLINT(cert-msc32-c,cert-msc51-cpp): the test must repeat
     std::string value(128 << 10, '\0');
     for (std::uint64_t written = 0; written < 10 * share; written += value.size()) {

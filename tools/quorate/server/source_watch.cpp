@@ -112,7 +112,9 @@ Result<bool> look_at_source(const machine::Layout& layout, const migration::Migr
             break;
         case SourceVerdict::close_again:
             // The next look finds a write that has come just before.
-            if (!source_was_reopened(layout, state) && close_source_again(layout, *source)) break;
+            if (source != nullptr && !source_was_reopened(layout, state) &&
+                close_source_again(layout, *source))
+                break;
             [[fallthrough]];
         case SourceVerdict::report_split:
             // An abort may have opened the old store meanwhile, and `finish` may have ended this.

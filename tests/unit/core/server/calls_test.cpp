@@ -7,7 +7,6 @@
 namespace quorate::server {
 namespace {
 
-using consensus::Reception;
 using consensus::Standing;
 using test::take;
 
