@@ -60,6 +60,16 @@ bool ran_in_unrecorded_timeline(const DiskReport& disk, const ClusterRecord& rec
            record.cluster_id != ClusterId{} && copy.cluster_id != record.cluster_id;
 }
 
+// A member that was cut off may follow the leader of another history with its term at once, so it
+// serves again before the first report arrives.
+bool has_served_throughout(const State& state) {
+    const Facts& facts = state.facts;
+    const ProbeFact* own = facts.probes.find(facts.settings.self);
+    return serves(facts, facts.settings.self) &&
+           state.now >= std::max(own->healthy_since, facts.slept_at) +
+                            facts.settings.policy.stability_window;
+}
+
 }  // namespace
 
 void note_own_history(OwnHistory& history, const DiskReport& disk) {
@@ -101,7 +111,7 @@ void note_return_of_peer(State& state, const PeerReported& seen, const PeerFact&
         before.at >= facts.started_at && state.now < before.at + facts.settings.policy.peers_wait;
     if (own.conflict || !record || now.epoch != record->epoch || then.epoch != now.epoch ||
         now.member_id == MemberId{} || then.member_id != now.member_id || then.nonce == now.nonce ||
-        may_be_overtaken || serves(facts, facts.settings.self))
+        may_be_overtaken || has_served_throughout(state))
         return;
     const LogPosition first = seen.report.first_served;
     const LogPosition began_at = first == LogPosition{} ? now.position : first;

@@ -68,7 +68,9 @@ bool Agreement::chosen(std::uint8_t o, const consensus::Proposal& proposal) {
     ++findings_.counts.proposals;
     const std::uint64_t index = proposal.rank.index;
     const bool is_rival = index == newest_.rank.index && proposal.state != newest_.state;
-    const bool is_give_up = proposal.rank.give_ups != newest_.rank.give_ups;
+    // A server that has missed a give-up, whose side is lost since, counts its own as the same.
+    const bool is_give_up = proposal.rank.give_ups != newest_.rank.give_ups || gives_up_ == o;
+    if (gives_up_ == o) gives_up_.reset();
     const bool loses = index <= index_before_round_[o] || is_rival;
     if (!loses && index <= newest_.rank.index && !is_give_up) return false;
     const bool was_rolled_back = world_.oracles.lasts(rolled_back_at_);

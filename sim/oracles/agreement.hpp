@@ -25,6 +25,7 @@ class Agreement : private PartOfOracles {
     void copy_takes_part(std::uint8_t at, std::uint8_t original, const char* evidence);
     // The server sets all its data aside. `is_apart`: Servers::is_apart().
     void removed(const consensus::ServerName& server, bool is_apart);
+    void give_up_is_asked(std::uint8_t o) { gives_up_ = o; }
     void round_begins(std::uint8_t o) { index_before_round_[o] = newest_.rank.index; }
     // The round of this agent has ended with a quorum. False: a later proposal was chosen first.
     bool chosen(std::uint8_t o, const consensus::Proposal& proposal);
@@ -35,6 +36,7 @@ class Agreement : private PartOfOracles {
     using Progress = std::pair<consensus::Ballot, consensus::Rank>;  // promised and accepted
     static Progress progress_of(const consensus::Acceptor& acceptor);
 
+    std::optional<std::uint8_t> gives_up_;  // with its next proposal
     consensus::Proposal newest_;
     std::array<std::uint64_t, Network::size> index_before_round_{};
     std::map<consensus::AcceptorId, Progress> synced_;

@@ -318,8 +318,8 @@ void Oracles::check_content(std::uint8_t leader) {
 void Oracles::acknowledged(std::uint8_t via, std::uint64_t write) {
     // The person has given these writes up with their side. No server could know of that before the
     // sides have met (S29).
-    if (world_.servers.is_apart(via)) {
-        if (world_.servers.must_have_stopped(via))
+    if (world_.servers.writes_are_given_up(via)) {
+        if (world_.servers.is_apart(via) && world_.servers.must_have_stopped(via))
             report(
                 "S29",
                 name(via) + " takes a write, although its side was given up and has met the other");
@@ -392,7 +392,7 @@ void Oracles::after_event() {
     for (std::uint8_t o = 0; o < Network::size; ++o) {
         note_service(o);
         if (!world_.cluster.able(o)) continue;
-        if (excused(Excuse::other_side, "S3", world_.servers.is_apart(o))) continue;
+        if (excused(Excuse::other_side, "S3", world_.servers.etcd_is_apart(o))) continue;
         // The founders could not ask this replica, which gets no more clients.
         const bool was_not_asked = silent_at_founding_[o] && !world_.desires(o);
         if (excused(Excuse::two_clusters, "S3", was_not_asked && founded_unaware())) continue;

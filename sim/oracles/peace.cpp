@@ -34,6 +34,7 @@ bool Peace::all_is_well() const {
         return false;
     const Process& p = world_.cluster.process(*leader);
     if (!p.accused.empty() || !p.short_of.empty()) return false;
+    if (world_.servers.some_takes_itself_for_a_copy()) return false;
     // An operation stops members on purpose, also one that the record does not have yet.
     const auto has_work = [](const auto& agent) {
         const State& state = agent->state();

@@ -75,11 +75,17 @@ class Servers : private PartOfWorld {
     // The server has a majority on the other side of a split: it was given up, or its disk went
     // back to when it was the only one. The oracles follow one side, and ask only S29 of the other.
     bool is_apart(std::uint8_t o) const;
+    // Its etcd belongs to that side. A server that has followed the other side may still run it.
+    bool etcd_is_apart(std::uint8_t o) const;
+    bool writes_are_given_up(std::uint8_t via) const;
     // The side that gave this server up has begun a later epoch, and has long been in its reach.
     bool must_have_stopped(std::uint8_t o) const;
     // A server that refuses what another has chosen, because that one seems to have gone on alone.
     // That happens when a person brings back volumes of two histories.
     std::optional<std::uint8_t> split_off() const;
+    // A machine that has met its copy waits for that copy to stay silent: it cannot know which of
+    // the two is the original.
+    bool some_takes_itself_for_a_copy() const;
     std::string why_not_steady() const;
     std::optional<std::string> parked(std::uint8_t o) const;
 
@@ -163,6 +169,7 @@ class Servers : private PartOfWorld {
     void hand_out_names(const consensus::Proposal& chosen);
     void take_over(std::uint8_t o);
     bool split_goes_on() const;
+    std::vector<std::uint8_t> side_that_leaves(std::vector<std::uint8_t> apart) const;
     void choose_a_side();
 
     // servers_truth.cpp
@@ -185,6 +192,9 @@ class Servers : private PartOfWorld {
     std::uint64_t last_id_ = 0;
     Instant lists_at_;  // the person has asked to list a server, and waits until then
     bool is_split_ = false;
+    std::uint64_t give_ups_before_split_ = 0;
+    Epoch epoch_before_split_;
+    ClusterId cluster_before_split_;
     std::array<bool, Network::size> has_approved_ = {};  // in the present fault "take over"
 };
 

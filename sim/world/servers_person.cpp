@@ -134,12 +134,15 @@ bool Servers::begin_take_over(std::uint8_t o) {
         world_.oracles.has_lost(o) || world_.owner.has_members() || !record || record->rebuild ||
         (record->operation && !has_ended(*record->operation)))
         return false;
+    give_ups_before_split_ = newest_.rank.give_ups;
+    epoch_before_split_ = record->epoch;
+    cluster_before_split_ = world_.cluster.data(o)->cluster;
     return is_split_ = true;
 }
 
 bool Servers::split_goes_on() const {
     for (std::uint8_t o = 0; o < Network::size; ++o)
-        if (world_.faults.goes_on(Fault::take_over, o) || (machines_[o].is_on && is_apart(o)))
+        if (world_.faults.goes_on(Fault::take_over, o) || (machines_[o].is_on && etcd_is_apart(o)))
             return true;
     return false;
 }
@@ -162,7 +165,23 @@ void Servers::take_over(std::uint8_t o) {
     }
 }
 
-// The person stays with the side that the oracles follow. The others leave alone and join again.
+// After the fault "take over" the person stays with that side. Old volumes that a person has
+// brought back are worth more than a side that has given them up and has not rebuilt since.
+std::vector<std::uint8_t> Servers::side_that_leaves(std::vector<std::uint8_t> apart) const {
+    const consensus::Proposal& theirs = *world_.volumes[apart.front()].acceptor->accepted;
+    const auto& record = newest_.state.record;
+    const bool has_rebuilt = record && (record->rebuild || !theirs.state.record ||
+                                        theirs.state.record->epoch < record->epoch);
+    if (is_split_ || has_rebuilt || theirs.rank.give_ups >= newest_.rank.give_ups) return apart;
+    std::vector<std::uint8_t> later;
+    for (std::uint8_t o = 0; o < Network::size; ++o)
+        if (const auto& stored = world_.volumes[o].acceptor;
+            stored && stored->accepted && stored->accepted->rank.give_ups > theirs.rank.give_ups)
+            later.push_back(o);
+    return later;
+}
+
+// The servers of one side leave alone and join again, and their data never comes back.
 void Servers::choose_a_side() {
     std::vector<std::uint8_t> apart;
     bool is_due = false;
@@ -177,10 +196,11 @@ void Servers::choose_a_side() {
         if (reports && !machine.split_since) machine.split_since = world_.kernel.now;
         is_due |= reports && world_.kernel.now >= *machine.split_since + split_lasts;
     }
-    if (!is_due) return;
-    for (const std::uint8_t o : apart) {
+    if (!is_due || apart.empty()) return;
+    for (const std::uint8_t o : side_that_leaves(std::move(apart))) {
         world_.say("PERSON lets server " + std::to_string(int{o}) + " leave alone and join again");
         world_.wipe(o);
+        world_.claimed(o);
         forget(o);
     }
 }
@@ -213,11 +233,13 @@ bool Servers::give_up() {
             best = o;
     }
     if (!best) return false;
-    if (participant_of(*best)->went_back())
+    if (participant_of(*best)->went_back()) {
         machines_[*best].memory = world_.volumes[*best].server->memory = {};
-    else
-        submit(*best, unawaited, consensus::GiveUpAcceptors{participant_of(*best)->missing()},
-               seconds(30));
+        return true;
+    }
+    world_.oracles.agreement().give_up_is_asked(*best);
+    submit(*best, unawaited, consensus::GiveUpAcceptors{participant_of(*best)->missing()},
+           seconds(30));
     return true;
 }
 

@@ -25,6 +25,21 @@ bool Servers::is_apart(std::uint8_t o) const {
     return files && files->is_apart && stored && stored->accepted;
 }
 
+bool Servers::etcd_is_apart(std::uint8_t o) const {
+    if (is_apart(o)) return true;
+    const auto& record = newest_.state.record;
+    const EtcdData* data = world_.cluster.data(o);
+    return is_split_ && record && (record->rebuild || epoch_before_split_ < record->epoch) &&
+           data != nullptr && data->cluster == cluster_before_split_ &&
+           world_.cluster.process(o).life != Life::down;
+}
+
+// Until the rebuild, the quorum of the former cluster consists of members that were given up.
+bool Servers::writes_are_given_up(std::uint8_t via) const {
+    return is_apart(via) || (is_split_ && give_ups_before_split_ < newest_.rank.give_ups &&
+                             world_.cluster.data(via)->cluster == cluster_before_split_);
+}
+
 // Once the volumes of the newest side are all lost, the oracles follow the other one.
 bool Servers::is_behind_a_living_side(const consensus::Proposal& accepted) const {
     const auto is_behind = [&](const consensus::Proposal& other) {
@@ -50,7 +65,7 @@ void Servers::note_side(std::uint8_t o) {
             is_apart =
                 is_split_ || (machines_[o].node && agreement_of(*machines_[o].node).has_majority);
     }
-    world_.cluster.set_apart(o, is_apart(o));
+    world_.cluster.set_apart(o, etcd_is_apart(o));
 }
 
 // If another server could have reached it in time, going on is its own fault, which S26 reports.
@@ -177,6 +192,12 @@ std::optional<std::uint8_t> Servers::split_off() const {
             return static_cast<std::uint8_t>(replica.value);
     }
     return std::nullopt;
+}
+
+bool Servers::some_takes_itself_for_a_copy() const {
+    return std::ranges::any_of(machines_, [](const Machine& machine) {
+        return machine.node && machine.node->standing.copy != server::Copy::unsuspected;
+    });
 }
 
 // L1: in the end the record survives as many failures as etcd does.

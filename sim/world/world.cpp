@@ -212,7 +212,7 @@ std::uint64_t World::await_request(std::uint8_t via, std::uint8_t agent, const C
 
 void World::applied(std::uint8_t ordinal, const LogEntry& entry, bool accepted) {
     kernel.note_deed(mix(entry.term << 8 | ordinal, entry.payload));
-    const bool counts = accepted && !servers.is_apart(ordinal);
+    const bool counts = accepted && !servers.etcd_is_apart(ordinal);
     if (counts && (entry.kind == EntryKind::promote || entry.kind == EntryKind::remove))
         oracles.reconfigured(ordinal);
     if (counts && affects_member_list(entry.kind)) oracles.listed(ordinal);
@@ -272,7 +272,7 @@ void World::founding(std::uint8_t ordinal, const EtcdData& data) {
 }
 void World::established(std::uint8_t ordinal) {
     if (watched()) say("etcd " + std::to_string(int{ordinal}) + " leads");
-    if (!servers.is_apart(ordinal)) oracles.established(ordinal);
+    if (!servers.etcd_is_apart(ordinal)) oracles.established(ordinal);
 }
 void World::removal_asked(std::uint8_t leader, MemberId target) {
     if (by_hand) return;  // the promises do not cover what a person does

@@ -140,6 +140,15 @@ TEST(History, AMemberThatServesAgainAtAPositionThatItHadPassedShowsItInTheSameTe
     EXPECT_FALSE(has_lost_writes(after_restart_at(examined(), 540).facts));
 }
 
+TEST(History, SuchAReportStopsAMemberThatHasJustComeBackButNoneThatHasKeptServing) {
+    MemberStatus own = serving_status(0, 1);
+    own.index = own.applied = LogIndex{550};
+    State state = after(test::state(), ReplicaProbed{Ordinal{0}, own});
+    EXPECT_TRUE(wants_etcd(after_restart_at(state, 510)));
+    state.facts.probes[Ordinal{0}].healthy_since = state.now + minutes(1);
+    EXPECT_FALSE(wants_etcd(after_restart_at(state, 510)));
+}
+
 TEST(History, AReportThatAnotherHasJustOvertakenShowsNothing) {
     EXPECT_FALSE(has_lost_writes(after_restart_at(examined(), 510, Span{}).facts));
 }
