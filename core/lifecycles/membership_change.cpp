@@ -98,12 +98,26 @@ bool admission_is_planned(const State& state) {
            !content_is_to_compare(state);
 }
 
+// Only the leader itself can hand leadership over. If the others follow a target that this agent
+// cannot reach, the removal waits for a while, because it would cost an election.
+bool target_leads_out_of_reach(const State& state) {
+    const Facts& facts = state.facts;
+    const ProbeFact* probed = facts.probes.find(state.change.ordinal);
+    if (probed == nullptr || probed->status.answers || state.change.member_id.value == 0 ||
+        state.now >= state.change.since + facts.settings.policy.unresponsive_after)
+        return false;
+    for (const auto& [ordinal, probe] : facts.probes)
+        if (probe.status.serves && probe.status.leader == state.change.member_id) return true;
+    return false;
+}
+
 // The leader may have changed since the last probes. An agent may sleep while none of its timers is
 // due; then it notices neither the sleep nor an election during it. But the member list carries the
 // term in which etcd answered (etcd v3.4 v3rpc/member.go, header). If no probe has shown that term
 // yet, the new leader has two probe periods to answer. After that, the leader is still the same.
 bool leader_may_be_another(const State& state) {
     const Facts& facts = state.facts;
+    if (target_leads_out_of_reach(state)) return true;
     Term reported;
     for (const auto& [ordinal, probe] : facts.probes)
         if (probe.status.serves) reported = std::max(reported, probe.status.term);

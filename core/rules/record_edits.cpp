@@ -305,8 +305,9 @@ ClusterRecord with_survivor(const Facts& facts) {
     const auto remembered = remembered_of_self(facts);
     const bool went_back =
         !facts.disk->in_use && remembered && facts.disk->last < remembered->what.position;
-    entry.has_other_history =
-        entry.surviving && (facts.history.conflict || went_back || lost_commit(facts));
+    // The side that gave this server up has taken writes that no entry of this record counts.
+    entry.has_other_history = entry.surviving && (facts.history.conflict || went_back ||
+                                                  lost_commit(facts) || facts.settings.given_up_by);
     if (!entry.surviving) return record;
     entry.high_water = std::max(entry.high_water, *entry.surviving);
     if (facts.commit_seen.epoch == record.epoch) entry.seen = facts.commit_seen.index;

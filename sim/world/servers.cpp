@@ -242,6 +242,11 @@ void Servers::follow_rounds(std::uint8_t slot) {
         if (ballot.proposer == machine.entropy && std::exchange(machine.round, ballot) != ballot)
             world_.oracles.agreement().round_begins(o);
     };
+    // A copy on the side that was given up speaks for that side, not for the server it came from.
+    if (const auto& accepted = participant.acceptor().accepted;
+        slot == copy_slot && is_split_ && accepted &&
+        accepted->rank.give_ups < newest_.rank.give_ups)
+        return;
     if (slot != copy_slot) note_side(o);
     if (participant.state() != nullptr) {
         const consensus::Rank rank = participant.chosen().rank;

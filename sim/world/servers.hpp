@@ -78,6 +78,7 @@ class Servers : private PartOfWorld {
     // Its etcd belongs to that side. A server that has followed the other side may still run it.
     bool etcd_is_apart(std::uint8_t o) const;
     bool writes_are_given_up(std::uint8_t via) const;
+    bool holds_lease_of_another_side(std::uint8_t o, Fence fence) const;
     // The side that gave this server up has begun a later epoch, and has long been in its reach.
     bool must_have_stopped(std::uint8_t o) const;
     // A server that refuses what another has chosen, because that one seems to have gone on alone.

@@ -196,8 +196,14 @@ void Servers::choose_a_side() {
         if (reports && !machine.split_since) machine.split_since = world_.kernel.now;
         is_due |= reports && world_.kernel.now >= *machine.split_since + split_lasts;
     }
-    if (!is_due || apart.empty()) return;
-    for (const std::uint8_t o : side_that_leaves(std::move(apart))) {
+    if (!is_due) return;
+    // The side that gave a server up may be lost since, while the others serve without that server.
+    const bool one_side_is_left = apart.empty();
+    for (std::uint8_t o = 0; one_side_is_left && o < Network::size; ++o)
+        if (machines_[o].node && machines_[o].node->standing.given_up_by.id.value != 0 &&
+            !world_.cluster.serves(o) && world_.cluster.able_leader())
+            apart.push_back(o);
+    for (const std::uint8_t o : one_side_is_left ? apart : side_that_leaves(apart)) {
         world_.say("PERSON lets server " + std::to_string(int{o}) + " leave alone and join again");
         world_.wipe(o);
         world_.claimed(o);

@@ -40,6 +40,15 @@ bool Servers::writes_are_given_up(std::uint8_t via) const {
                              world_.cluster.data(via)->cluster == cluster_before_split_);
 }
 
+// The store mirrors the lease of one side, and follows the other only from its next proposal.
+bool Servers::holds_lease_of_another_side(std::uint8_t o, Fence fence) const {
+    const auto& stored = world_.volumes[o].acceptor;
+    if (!stored || !stored->accepted || stored->accepted->rank.give_ups == newest_.rank.give_ups)
+        return false;
+    const auto& lease = stored->accepted->state.lease;
+    return lease.holder == Ordinal{o} && lease.fence == fence;
+}
+
 // Once the volumes of the newest side are all lost, the oracles follow the other one.
 bool Servers::is_behind_a_living_side(const consensus::Proposal& accepted) const {
     const auto is_behind = [&](const consensus::Proposal& other) {

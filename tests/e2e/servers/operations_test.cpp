@@ -234,7 +234,11 @@ TEST_F(LongOperatedServers, ServeAnApiServerWhileEachRestarts) {
     const std::string printed = at('a').must({"client", "add", "kube-apiserver"});
     std::istringstream line(printed.substr(printed.find("--etcd-servers")));
     ControlPlane kube(dir());
-    kube.start_api_server(Words(std::istream_iterator<std::string>(line), {}));
+    Words flags(std::istream_iterator<std::string>(line), {});
+    // The printed endpoint is for an API server on the machine of server a, and this one is not.
+    flags.front() =
+        "--etcd-servers=" + at('a').url(2379) + "," + at('b').url(2379) + "," + at('c').url(2379);
+    kube.start_api_server(flags);
     for (const char name : std::string("abc")) {
         EXPECT_EQ(at(name).server().stop(SIGTERM), 0);
         const Ran created = kube.kubectl({"create", "namespace", "without-" + at(name).name()});

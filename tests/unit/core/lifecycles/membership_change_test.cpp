@@ -226,6 +226,24 @@ TEST(MembershipChange, TheLeaderIsTheSameWhenNoReportOfTheNewTermCame) {
     EXPECT_EQ("H03 RemoveMember -> removing", moved(turn_membership_change(state)));
 }
 
+State removal_of_a_leader_out_of_reach(ChangePhase phase) {
+    State state = removal(phase);
+    leads(state, 2);
+    state.facts.probes[Ordinal{2}].status = MemberStatus{};
+    return state;
+}
+
+TEST(MembershipChange, ALeaderThatOnlyThisAgentCannotReachIsNotRemovedAtOnce) {
+    for (const ChangePhase phase : {moving_leader, removing})
+        EXPECT_EQ("none", moved(turn_membership_change(removal_of_a_leader_out_of_reach(phase))));
+}
+
+TEST(MembershipChange, ALeaderThatStaysOutOfReachIsRemoved) {
+    State state = removal_of_a_leader_out_of_reach(moving_leader);
+    state.change.since = state.now - state.facts.settings.policy.unresponsive_after;
+    EXPECT_EQ("H03 RemoveMember -> removing", moved(turn_membership_change(state)));
+}
+
 TEST(MembershipChange, MembersAreComparedBeforeAReplicaCopiesTheirContent) {
     State state = addition(idle);
     it_asks_admission(state);

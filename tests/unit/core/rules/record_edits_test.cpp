@@ -240,6 +240,14 @@ TEST(Survivor, SaysExactlyHowFarItReaches) {
     EXPECT_EQ(state.facts.disk->last, entry(record).high_water);
 }
 
+TEST(Survivor, OfASideThatWasGivenUpIsNotCalledWhole) {
+    State state = test::state();
+    state.facts.disk = test::disk();
+    ASSERT_FALSE(entry(with_survivor(state.facts)).has_other_history);
+    state.facts.settings.given_up_by = Ordinal{2};
+    EXPECT_TRUE(entry(with_survivor(state.facts)).has_other_history);
+}
+
 TEST(Survivor, HasTheHighestCommitItSawOfThisEpochOnly) {
     State state = test::state();
     state.facts.disk = test::disk();
