@@ -163,6 +163,13 @@ bool is_marked_as_removed(const machine::Layout& layout) {
     return std::filesystem::exists(removal_mark(layout), unreadable);
 }
 
+std::filesystem::path files_of_removed_server(const machine::Layout& layout) {
+    auto folders = names_in(former_servers(layout)).value_or(std::vector<std::string>());
+    std::erase_if(folders, [](const std::string& name) { return !name.contains("-removed"); });
+    if (folders.empty() || present(layout.cluster())) return layout.root();
+    return former_servers(layout) / std::ranges::max(folders);
+}
+
 Result<void> unmark(const machine::Layout& layout) { return remove_tree(removal_mark(layout)); }
 
 Result<std::filesystem::path> set_stopped_server_aside(const machine::Layout& layout) {

@@ -28,6 +28,9 @@ Result<DirectorySurvey> survey_directory(const machine::Layout& layout);
 // Has one folder with all files of each server that was removed from this directory.
 std::filesystem::path former_servers(const machine::Layout& layout);
 
+// The files of the server that was removed from this directory, wherever they are by now.
+std::filesystem::path files_of_removed_server(const machine::Layout& layout);
+
 // Where a server keeps its hosts file unless a person names another.
 std::filesystem::path own_hosts_file(const machine::Layout& layout);
 

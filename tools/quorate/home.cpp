@@ -150,8 +150,11 @@ Result<void> must_be_home(const machine::Layout& layout) {
     if (::access(layout.setup().c_str(), R_OK) != 0 && errno == EACCES)
         QUORATE_TRY(must_own(layout));
     if (servers::is_marked_as_removed(layout))
-        return bad_input("this server was removed from its cluster; run the command on another one",
-                         layout.root());
+        return bad_input(
+            "this server was removed from its cluster; run the command on another one. To see "
+            "what happened here, run: quorate report " +
+                as_word(layout.root()),
+            layout.root());
     if (awaits_rejoining(layout))
         return failure_of(FailureCause::input, not_rejoined(layout).error());
     QUORATE_TRY(must_be_converted(layout));

@@ -133,6 +133,38 @@ TEST_F(FailingServers, AreRebuiltFromOneAndTakeTheLostOnesBack) {
     expect_no_write_lost();
 }
 
+TEST_F(LongFailingServers, ExplainARemovalOnTheServerThatWasRemoved) {
+    form_empty(3);
+    Machine& c = at('c');
+    c.power_off();
+    at('a').must({"server", "remove", "c"});
+    c.start();
+    c.await_line("was removed from its cluster");
+    await("the data to be set aside",
+          [&] { return !std::filesystem::exists(c.layout().cluster()); });
+
+    expect_one_line(c.quorate({"explain"}), 2, {"quorate report " + c.dir().string()});
+    c.must({"report", "--to", dir() / "c.html"});
+    EXPECT_NE(text_of(dir() / "c.html").find("removed"), std::string::npos);
+    expect_one_line(c.run_here({quorate_binary(), "replay", c.dir()}), 2,
+                    {"-removed/cluster/server.journal"});
+}
+
+TEST_F(LongFailingServers, SayThatARemovalWaitsForTheQuorum) {
+    form_empty(3);
+    power_off("bc");
+    await("a to give up b and c", [&] {
+        return at('a').quorate({"server", "give-up", "b", "c"}).status == 0;
+    });
+    await("a to wait for a person", [&] { return status(at('a'))["phase"] == "parked"; });
+
+    const Ran removal = at('a').quorate({"server", "remove", "b", "--timeout", "1s"});
+    EXPECT_NE(removal.out.find("recover plan"), std::string::npos) << removal.out;
+    const std::string shown = at('a').quorate({"status"}).out;
+    EXPECT_EQ(shown.find("server remove b"), std::string::npos) << shown;
+    EXPECT_EQ(shown.find("quorate log --replica 1"), std::string::npos) << shown;
+}
+
 TEST_F(LongFailingServers, AreNotAwaitedByARestoreThatWentOnWithoutThem) {
     form(3);
     writer().stop();

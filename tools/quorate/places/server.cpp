@@ -62,6 +62,10 @@ void name_silent_server(Finding& problem, const machine::Layout& layout,
                         const consensus::ServerView& view, const Doubts& doubts) {
     const Ordinal replica = problem.replica.value_or(no_replica);
     const consensus::ListedServer* server = view.state->servers.find(replica);
+    // The log of etcd is on the server, so no command can fetch it from a silent one.
+    if (problem.topic == Topic::member && server != nullptr && !layout.is_of_up() &&
+        replica != view.self.replica && !is_reached(view, replica))
+        problem.next_step = {"bring its server back, which does not answer"};
     if (problem.topic != Topic::agent || server == nullptr) return;
     if (layout.is_of_up() && !has_server(layout.of_replica(replica))) {
         problem.what = layout.of_replica(replica).root().string() + " holds no server";
@@ -95,6 +99,12 @@ void name_silent_server(Finding& problem, const machine::Layout& layout,
             "quorate up starts it again; its log has the cause",
             agent::program_action({"tail", as_word(layout.of_replica(replica).server_log())})};
     if (!view.missing.empty() || layout.is_of_up()) return;
+    if (!view.state->desired.includes(replica)) {
+        problem.doing = "completes the removal of this server once the cluster has quorum";
+        problem.next_step = {"wait; to keep the server after all",
+                             agent::verb_action({"server", "remove", "--cancel"})};
+        return;
+    }
     problem.next_step.advice += "; if it is lost for good";
     problem.next_step.action = agent::verb_action({"server", "remove", server->name});
 }

@@ -27,7 +27,9 @@ Result<void> did_not_come(const Awaited& awaited, const ClusterStatus& status, S
             ", desired " + number_or_dash(status.desired) + ", ready:";
     const std::size_t before = line.size();
     for (const MemberReport& member : status.members)
-        if (member.ready) line += " " + std::to_string(member.ordinal.value);
+        if (member.ready)
+            line += (line.size() == before ? " replica " : ", replica ") +
+                    std::to_string(member.ordinal.value);
     if (line.size() == before) line += " none";
     const auto late =
         printed_now(status.parked ? FailureCause::refusal : FailureCause::timed_out, line);

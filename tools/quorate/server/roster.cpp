@@ -121,7 +121,7 @@ Result<void> remove_server(const machine::Layout& layout, const std::string& nam
     const auto view = QUORATE_TRY(current_view(layout));
     const auto server = server_named(*view.state, name);
     if (!server) return no_such_server(*view.state, name);
-    const ServerRemote target(layout);
+    ServerRemote target(layout);
     const auto reply =
         servers::ask_change(layout, consensus::RemoveServer{server->id}, roster_deadline);
     if (const auto* no = reply ? std::get_if<Refused>(&reply->outcome) : nullptr;
@@ -140,6 +140,13 @@ Result<void> remove_server(const machine::Layout& layout, const std::string& nam
         const auto now = servers::ask_view(layout);
         return now && now->is_confirmed && was_removed(*now->state, *server);
     };
+    // No member is removed without a quorum, so the wait would last until a person has acted.
+    if (const auto status = target.status();
+        status && status->parked && status->parked->cause == ParkedBy::quorum)
+        std::cout << "the removal of server " << name
+                  << " is recorded, and ends once the cluster has quorum again. You may stop "
+                     "this command; next, run: "
+                  << target.command("recover plan") << std::endl;
     if (!Polling(timeout, roster_pause).until(is_unlisted))
         return failure_of(FailureCause::timed_out, "server " + name +
                                                        " still has its member; its removal goes "

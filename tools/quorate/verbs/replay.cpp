@@ -5,11 +5,15 @@
 #include <iostream>
 
 #include "adapters/base/files.hpp"
+#include "adapters/base/wording.hpp"
 #include "adapters/journal/server_journal.hpp"
 #include "adapters/questions/records.hpp"
+#include "adapters/server/directory.hpp"
 #include "replay/timeline.hpp"
 #include "tools/cli/commit.hpp"
+#include "tools/quorate/home.hpp"
 #include "tools/quorate/migration/report.hpp"
+#include "tools/quorate/places/local.hpp"
 #include "tools/quorate/remote/whole_journal.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
@@ -42,11 +46,28 @@ Result<void> replay_server(const std::filesystem::path& file, bool quiet) {
     return {};
 }
 
+// The directory of a server has two journals, and that of `up` has two for each server.
+Result<void> must_not_be_a_home(const std::filesystem::path& path) {
+    const machine::Layout home(normal_path(path));
+    const auto cluster = local_remote(
+        servers::is_marked_as_removed(home) ? servers::files_of_removed_server(home) : home.root());
+    std::string commands;
+    for (const Replica& replica : cluster->replicas()) {
+        const auto files = cluster->files_of(replica.ordinal);
+        for (const std::filesystem::path& one : {files.journal, files.server_journal})
+            if (present(one))
+                commands += (commands.empty() ? "" : "; ") + ("quorate replay " + as_word(one));
+    }
+    if (commands.empty()) return {};
+    return bad_input("is not a journal; to replay the journals in it, run: " + commands, path);
+}
+
 Result<void> replay_journal(const std::string& path, bool quiet) {
     const std::filesystem::path file = path;
     if (const migration::MigrationFiles files(file.parent_path()); files.state() == file)
         return replay_migration(files, quiet);
     if (journal::server_journal_in(file.parent_path()) == file) return replay_server(file, quiet);
+    QUORATE_TRY(must_not_be_a_home(file));
     const auto source = QUORATE_TRY(questions::open_source(path));
     const auto whole = QUORATE_TRY(with_cause(FailureCause::journal, WholeJournal::of(*source)));
     const replay::Verdict verdict = replay::replay(whole, release());

@@ -6,6 +6,7 @@
 #include "adapters/base/files.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/questions/records.hpp"
+#include "adapters/server/directory.hpp"
 #include "replay/timeline.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/cli/printable.hpp"
@@ -53,7 +54,7 @@ std::vector<fs::path> journals_at(const std::string& path) {
 Result<void> read_local_accounts(const ReportArguments& arguments, ReportSources& into) {
     std::vector<std::string> paths = arguments.paths;
     if (paths.empty()) paths.push_back(arguments.dir.empty() ? default_dir() : arguments.dir);
-    for (const std::string& path : paths) {
+    for (std::string& path : paths) {
         if (!present(path))
             return bad_input(
                 path +
@@ -61,6 +62,8 @@ Result<void> read_local_accounts(const ReportArguments& arguments, ReportSources
                 "kubectl quorate report");
         std::string& name = into.accounts.name;
         name += (name.empty() ? "" : ", ") + normal_path(path).filename().string();
+        if (const machine::Layout home(normal_path(path)); servers::is_marked_as_removed(home))
+            path = servers::files_of_removed_server(home);
         const migration::MigrationFiles files(local_remote(path)->migration_folder());
         for (Explained& step : questions::migration_decisions(files))
             into.steps.push_back({Ordinal{0}, std::move(step)});
