@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "adapters/base/files.hpp"
 #include "adapters/base/wording.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/config/owners_etcd.hpp"
@@ -62,9 +63,9 @@ void name_silent_server(Finding& problem, const machine::Layout& layout,
                         const consensus::ServerView& view, const Doubts& doubts) {
     const Ordinal replica = problem.replica.value_or(no_replica);
     const consensus::ListedServer* server = view.state->servers.find(replica);
-    // The log of etcd is on the server, so no command can fetch it from a silent one.
-    if (problem.topic == Topic::member && server != nullptr && !layout.is_of_up() &&
-        replica != view.self.replica && !is_reached(view, replica))
+    // No command can fetch the log of etcd from a silent server on another machine.
+    if (problem.topic == Topic::member && server != nullptr && !is_reached(view, replica) &&
+        !present(layout.of_replica(replica).etcd_log(replica)))
         problem.next_step = {"bring its server back, which does not answer"};
     if (problem.topic != Topic::agent || server == nullptr) return;
     if (layout.is_of_up() && !has_server(layout.of_replica(replica))) {
