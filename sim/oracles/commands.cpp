@@ -257,7 +257,8 @@ void Oracles::changing(std::uint8_t agent, const Command& command, Fence fence) 
     if (world_.servers.is_apart(agent)) return;
     ++findings_.counts.fenced;
     if (!world_.store.holds(agent, fence, world_.kernel.now) &&
-        !world_.servers.holds_lease_of_another_side(agent, fence))
+        !excused(Excuse::lease_of_other_side, "S11",
+                 world_.servers.holds_lease_of_another_side(agent, fence)))
         report("S11", name(Ordinal{agent}) +
                           " changes the cluster without authority: " + name_of(command.body));
     if (is_adopting(world_.store.record) && !only_admits(world_, command) &&

@@ -163,6 +163,10 @@ constexpr ExcuseRow excuses[] = {
      "quorum needs it, writes fail, reads go on, and no agent parks. An adoption does not end",
      "when a person acts: stop the replicas that do not serve, and follow `quorate status`. "
      "During an adoption, replace that member"},
+    {Excuse::lease_of_other_side, ExcuseKind::gap, "S11",
+     "after a give-up, an agent changes the cluster with a lease that only its own side has "
+     "granted. The oracles follow the other side, and cannot check whether that lease has expired",
+     "when the oracles follow the side of that agent again, or a person has chosen a side"},
 };
 // clang-format on
 

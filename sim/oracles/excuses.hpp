@@ -53,6 +53,7 @@ enum class Excuse : std::uint8_t {
     owner_repairs,
     overdue_lock_out,
     another_history,
+    lease_of_other_side,
     count_,
 };
 inline constexpr auto excuses_count = static_cast<std::size_t>(Excuse::count_);
