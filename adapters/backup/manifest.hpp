@@ -3,6 +3,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "adapters/backup/snapshot.hpp"
@@ -10,6 +11,9 @@
 namespace quorate::backup {
 
 std::string manifest_object(const std::string& snapshot);  // its name
+
+// Whether Quorate writes an object of this name for the snapshot, or leaves one when it is killed.
+bool belongs_to(std::string_view object, const std::string& snapshot);
 
 std::string to_json(const Manifest& manifest);
 

@@ -141,17 +141,6 @@ Result<void> check_data(const Manifest& manifest, const std::vector<store::Objec
                    name);
 }
 
-// Whether Quorate writes an object of this name for the snapshot, or leaves one when it is killed.
-bool belongs_to(std::string_view object, const std::string& snapshot) {
-    if (object.ends_with(torn_suffix)) object.remove_suffix(torn_suffix.size());
-    if (!object.starts_with(snapshot + ".")) return false;
-    const std::string_view rest = object.substr(snapshot.size());
-    return rest == data_suffix || rest == encrypted_suffix || rest == manifest_suffix ||
-           rest == identity_suffix || rest == accepted_loss_suffix ||
-           rest.ends_with(drill_suffix) || rest.ends_with(users_suffix) ||
-           rest.ends_with(endorsement_suffix) || piece_of(std::string(object), snapshot);
-}
-
 bool is_unfinished(const std::string& object, const std::vector<store::Object>& all) {
     const auto snapshot = snapshot_of(object);
     return snapshot && belongs_to(object, snapshot->name) &&
@@ -497,6 +486,16 @@ Result<void> delete_snapshot(store::ObjectStore& store, const std::vector<store:
         if (object.name != manifest_object(name) && belongs_to(object.name, name))
             QUORATE_TRY(store.remove(object.name));
     return {};
+}
+
+bool belongs_to(std::string_view object, const std::string& snapshot) {
+    if (object.ends_with(torn_suffix)) object.remove_suffix(torn_suffix.size());
+    if (!object.starts_with(snapshot + ".")) return false;
+    const std::string_view rest = object.substr(snapshot.size());
+    return rest == data_suffix || rest == encrypted_suffix || rest == manifest_suffix ||
+           rest == identity_suffix || rest == accepted_loss_suffix ||
+           rest.ends_with(drill_suffix) || rest.ends_with(users_suffix) ||
+           rest.ends_with(endorsement_suffix) || piece_of(std::string(object), snapshot);
 }
 
 std::string manifest_object(const std::string& snapshot) {
