@@ -9,6 +9,7 @@
 #include "adapters/base/system_ca.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/http/s3_signature.hpp"
+#include "adapters/http/transfer_client.hpp"
 
 namespace quorate::http {
 namespace {
@@ -149,6 +150,24 @@ void limit(CURL* handle, const Request& request, Span deadline) {
     curl_easy_setopt(handle, CURLOPT_LOW_SPEED_TIME, std::max(ms / 1000, 1L));
 }
 
+struct PauseLimit {
+    Span pause_max;
+    const std::function<void()>& on_progress;
+    Instant progress_at = clock::since_boot();
+    curl_off_t transferred = 0;  // bytes, in both directions
+};
+
+// libcurl calls this at least once a second. Any result but 0 ends the transfer.
+int check_pause(void* by, curl_off_t, curl_off_t received, curl_off_t, curl_off_t sent) {
+    auto& [pause_max, on_progress, progress_at, transferred] = *static_cast<PauseLimit*>(by);
+    const Instant now = clock::since_boot();
+    if (std::exchange(transferred, received + sent) != received + sent) {
+        progress_at = now;
+        on_progress();
+    }
+    return now - progress_at >= pause_max ? 1 : 0;
+}
+
 std::string why(CURLcode code, const char* details, const Request& request) {
     if (code == CURLE_OPERATION_TIMEDOUT) return "the request timed out";
     if (code == CURLE_WRITE_ERROR)
@@ -156,28 +175,13 @@ std::string why(CURLcode code, const char* details, const Request& request) {
     return *details != '\0' ? details : curl_easy_strerror(code);
 }
 
-}  // namespace
-
-std::string Response::header(std::string_view name) const {
-    const auto found = headers.find(in_lower_case(name));
-    return found == headers.end() ? "" : found->second;
-}
-
-void Client::Closed::operator()(void* handle) const { curl_easy_cleanup(handle); }
-
-Client::Client() : handle_(curl_easy_init()) {}
-
-Result<Response> fetch(const Request& request, Span deadline) {
-    return Client().fetch(request, deadline);
-}
-
-Result<Response> Client::fetch(const Request& request, Span deadline) {
+// `deadline`: nullopt if the caller has set other limits on the handle.
+Result<Response> perform_request(CURL* raw, const Request& request, std::optional<Span> deadline) {
     const Headers headers =
         list_of(request.s3 ? signed_headers(request, *request.s3) : request.headers);
     const Headers route = list_of({"::" + request.connect_to});
     Response response;
     char details[CURL_ERROR_SIZE] = "";
-    CURL* const raw = handle_.get();
     const ResetAtEnd reset{raw};
     curl_easy_setopt(raw, CURLOPT_URL, request.url.c_str());
     curl_easy_setopt(raw, CURLOPT_PROTOCOLS_STR, "http,https");
@@ -209,7 +213,7 @@ Result<Response> Client::fetch(const Request& request, Span deadline) {
     }
     curl_easy_setopt(raw, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(raw, CURLOPT_DNS_CACHE_TIMEOUT, 0L);  // a pod comes back with another address
-    limit(raw, request, deadline);
+    if (deadline) limit(raw, request, *deadline);
     curl_easy_setopt(raw, CURLOPT_ERRORBUFFER, details);
     Receiving receiving{raw, request, response.body, request.offset};
     curl_easy_setopt(raw, CURLOPT_WRITEFUNCTION, receive);
@@ -229,6 +233,41 @@ Result<Response> Client::fetch(const Request& request, Span deadline) {
         response.headers.emplace(in_lower_case(header->name), header->value);
     }
     return response;
+}
+
+}  // namespace
+
+std::string Response::header(std::string_view name) const {
+    const auto found = headers.find(in_lower_case(name));
+    return found == headers.end() ? "" : found->second;
+}
+
+void Client::Closed::operator()(void* handle) const { curl_easy_cleanup(handle); }
+
+Client::Client() : handle_(curl_easy_init()) {}
+
+Result<Response> fetch(const Request& request, Span deadline) {
+    return Client().fetch(request, deadline);
+}
+
+Result<Response> Client::fetch(const Request& request, Span deadline) {
+    return perform_request(handle_.get(), request, deadline);
+}
+
+TransferClient::TransferClient() : handle_(curl_easy_init(), curl_easy_cleanup) {}
+
+Result<Response> TransferClient::fetch(const Request& request, Span pause_max,
+                                       const std::function<void()>& on_progress) {
+    PauseLimit pauses{pause_max, on_progress};
+    CURL* const raw = handle_.get();
+    curl_easy_setopt(raw, CURLOPT_CONNECTTIMEOUT_MS, connect_ms_max);
+    curl_easy_setopt(raw, CURLOPT_NOPROGRESS, 0L);
+    curl_easy_setopt(raw, CURLOPT_XFERINFOFUNCTION, check_pause);
+    curl_easy_setopt(raw, CURLOPT_XFERINFODATA, &pauses);
+    auto response = perform_request(raw, request, std::nullopt);
+    if (response || clock::since_boot() - pauses.progress_at < pause_max) return response;
+    return failure_of(FailureCause::timed_out,
+                      {response.error().kind, "the request timed out", request.url});
 }
 
 Result<std::string> get(const Address& address, Span deadline) {
