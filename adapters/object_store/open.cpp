@@ -3,6 +3,7 @@
 #include "adapters/base/url.hpp"
 #include "adapters/object_store/places.hpp"
 #include "adapters/object_store/remote.hpp"
+#include "adapters/object_store/watchdog.hpp"
 
 namespace quorate::store {
 
@@ -25,7 +26,9 @@ bool is_url(std::string_view place) {
     return place.find("://") != std::string_view::npos || place.starts_with(through_rclone);
 }
 
-Result<std::unique_ptr<ObjectStore>> open_store(const std::string& url) {
+namespace {
+
+Result<std::unique_ptr<ObjectStore>> open_by_kind(const std::string& url) {
     if (auto remote = open_remote(url)) return remote;
     if (!is_url(url) || url.starts_with("file:///")) return open_directory(url);
     const std::string shown = without_secrets(url);
@@ -44,6 +47,12 @@ Result<std::unique_ptr<ObjectStore>> open_store(const std::string& url) {
         "is not a snapshot store; use file:///path, s3://bucket/prefix, oci://registry/repository, "
         "rclone:REMOTE:path or, in a pod, container:///path",
         url);
+}
+
+}  // namespace
+
+Result<std::unique_ptr<ObjectStore>> open_store(const std::string& url) {
+    return open_with_watchdog(without_secrets(url), [&] { return open_by_kind(url); });
 }
 
 }  // namespace quorate::store
