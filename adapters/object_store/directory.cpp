@@ -1,15 +1,17 @@
 // Objects as files of one directory.
+#include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
-#include <array>
+#include <algorithm>
 #include <cerrno>
 #include <cstdlib>
-#include <fstream>
 #include <utility>
 
 #include "adapters/base/file_writer.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/object_store/places.hpp"
+#include "adapters/object_store/watchdog.hpp"
 
 namespace quorate::store {
 namespace {
@@ -17,6 +19,8 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::string_view unfinished = ".part";
+constexpr off_t file_read_size_min = 4 << 10;
+constexpr off_t file_read_size_max = 1 << 20;
 
 class FileUpload final : public Upload {
   public:
@@ -39,22 +43,34 @@ class Directory final : public ObjectStore {
             std::error_code error;
             const std::uint64_t size = fs::file_size(path_ / name, error);
             if (!error) all.push_back({name, size});  // neither a folder nor deleted meanwhile
+            note_store_progress();
         }
         return all;
     }
 
     Result<void> read(const std::string& name, const Sink& to) override {
-        std::ifstream file(path_ / name, std::ios::binary);
-        std::error_code error;
-        if (!file && !fs::is_directory(path_, error)) return unavailable("is unavailable", path_);
-        if (!file) return refused("the object does not exist", path_ / name);
-        std::vector<char> piece(1 << 20);
-        while (file) {
-            file.read(piece.data(), static_cast<std::streamsize>(piece.size()));
-            const auto size = static_cast<std::size_t>(file.gcount());
-            QUORATE_TRY(to({piece.data(), size}));
+        return read_from(name, 0, to);
+    }
+
+    Result<void> read_from(const std::string& name, std::uint64_t offset, const Sink& to) override {
+        const fs::path path = path_ / name;
+        struct stat facts {};
+        if (::stat(path.c_str(), &facts) != 0) return unreadable(path, errno);
+        // Opening a named pipe would block.
+        if (!S_ISREG(facts.st_mode)) return refused("is not a regular file; move it away", path);
+        const FileDescriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+        if (!file) return unreadable(path, errno);
+        const auto size = static_cast<std::size_t>(
+            std::clamp(facts.st_size, file_read_size_min, file_read_size_max));
+        const auto piece = std::make_unique_for_overwrite<char[]>(size);
+        for (;;) {
+            const ssize_t got = ::pread(file.get(), piece.get(), size, static_cast<off_t>(offset));
+            if (got < 0 && errno == EINTR) continue;
+            if (got < 0) return unreadable(path, errno);
+            if (got == 0) return {};
+            offset += static_cast<std::uint64_t>(got);
+            QUORATE_TRY(to({piece.get(), static_cast<std::size_t>(got)}));
         }
-        return file.eof() ? Result<void>() : refused("cannot be read completely", path_ / name);
     }
 
     Result<std::unique_ptr<Upload>> create(const std::string& name) override {
@@ -78,6 +94,15 @@ class Directory final : public ObjectStore {
     }
 
   private:
+    std::unexpected<Failure> unreadable(const fs::path& file, int error) const {
+        if (std::error_code ignored; !fs::is_directory(path_, ignored))
+            return unavailable("is unavailable", path_);
+        if (error == ENOENT) return refused("the object does not exist", file);
+        if (error == EACCES)
+            return refused("this user may not read it; correct its owner or its mode", file);
+        return failed("read", error, file);
+    }
+
     fs::path path_;
 };
 

@@ -19,6 +19,8 @@
 
 #include "adapters/base/files.hpp"
 #include "adapters/base/spawn.hpp"
+#include "adapters/object_store/pool.hpp"
+#include "adapters/object_store/watchdog.hpp"
 
 namespace quorate::store {
 namespace {
@@ -60,39 +62,47 @@ Result<void> answer_request(ObjectStore& store, const std::string& request, std:
     return {};
 }
 
-class RemoteStore final : public ObjectStore {
-  public:
-    RemoteStore(std::string url, std::vector<std::string> command)
-        : url_(std::move(url)), command_(std::move(command)) {}
-    ~RemoteStore() override { disconnect(); }
+std::unexpected<Failure> broken_remote(const std::vector<std::string>& command,
+                                       const std::string& url) {
+    return unavailable(command.front() + " stopped answering for this store; try again", url);
+}
 
-    Result<std::vector<Object>> objects() override {
-        std::vector<Object> all;
-        QUORATE_TRY(ask("list", [&](std::string_view line) -> Result<void> {
-            Object one;
-            const auto read = std::from_chars(line.data(), line.data() + line.size(), one.size);
-            if (read.ec != std::errc() || read.ptr == line.data() + line.size()) return broken();
-            one.name = line.substr(static_cast<std::size_t>(read.ptr - line.data()) + 1);
-            all.push_back(std::move(one));
-            return {};
-        }));
-        return all;
+// One run of the program, which answers one request at a time.
+class RemoteConnection {
+  public:
+    RemoteConnection(std::string url, std::vector<std::string> command)
+        : url_(std::move(url)), command_(std::move(command)) {}
+    RemoteConnection(const RemoteConnection&) = delete;
+    RemoteConnection& operator=(const RemoteConnection&) = delete;
+    ~RemoteConnection() { disconnect(); }
+
+    // Gives `to` each frame of the answer.
+    Result<void> ask(const std::string& request, const Sink& to) {
+        if (!socket_) QUORATE_TRY(connect());
+        const std::string line = request + "\n";
+        Result<void> taken;
+        if (::send(socket_->get(), line.data(), line.size(), MSG_NOSIGNAL) < 0) taken = broken();
+        for (std::string header, bytes; taken;) {
+            std::size_t size = frame_size_max + 1;
+            if (receive(header, frame_header_size))
+                std::from_chars(header.data() + 1, header.data() + header.size(), size, 16);
+            if (size > frame_size_max || !receive(bytes, size)) {
+                taken = broken();
+                break;
+            }
+            note_store_progress();
+            const auto kind = static_cast<Frame>(header.front());
+            if (kind == Frame::done) return {};
+            if (kind == Frame::refused) return refused(bytes, url_);
+            if (kind == Frame::unavailable) return unavailable(bytes, url_);
+            taken = kind == Frame::data ? to(bytes) : Result<void>(broken());
+        }
+        disconnect();  // the rest of this answer would be taken for the next one
+        return taken;
     }
-    Result<void> read(const std::string& name, const Sink& to) override {
-        if (name.find('\n') != std::string::npos)
-            return refused("is not the name of an object", url_);
-        return ask("read " + name, to);
-    }
-    Result<std::unique_ptr<Upload>> create(const std::string&) override { return read_only(); }
-    Result<void> remove(const std::string&) override { return read_only(); }
 
   private:
-    std::unexpected<Failure> read_only() const {
-        return refused("can only be read from here", url_);
-    }
-    std::unexpected<Failure> broken() const {
-        return unavailable(command_.front() + " stopped answering for this store; try again", url_);
-    }
+    std::unexpected<Failure> broken() const { return broken_remote(command_, url_); }
 
     Result<void> connect() {
         int ends[2];
@@ -130,33 +140,54 @@ class RemoteStore final : public ObjectStore {
         return true;
     }
 
-    Result<void> ask(const std::string& request, const Sink& to) {
-        if (!socket_) QUORATE_TRY(connect());
-        const std::string line = request + "\n";
-        Result<void> taken;
-        if (::send(socket_->get(), line.data(), line.size(), MSG_NOSIGNAL) < 0) taken = broken();
-        for (std::string header, bytes; taken;) {
-            std::size_t size = frame_size_max + 1;
-            if (receive(header, frame_header_size))
-                std::from_chars(header.data() + 1, header.data() + header.size(), size, 16);
-            if (size > frame_size_max || !receive(bytes, size)) {
-                taken = broken();
-                break;
-            }
-            const auto kind = static_cast<Frame>(header.front());
-            if (kind == Frame::done) return {};
-            if (kind == Frame::refused) return refused(bytes, url_);
-            if (kind == Frame::unavailable) return unavailable(bytes, url_);
-            taken = kind == Frame::data ? to(bytes) : Result<void>(broken());
-        }
-        disconnect();  // the rest of this answer would be taken for the next one
-        return taken;
-    }
-
     const std::string url_;
     std::vector<std::string> command_;
     std::optional<FileDescriptor> socket_;
     pid_t pid_ = 0;
+};
+
+class RemoteStore final : public ObjectStore {
+  public:
+    RemoteStore(std::string url, std::vector<std::string> command)
+        : url_(std::move(url)), command_(std::move(command)) {}
+
+    Result<std::vector<Object>> objects() override {
+        std::vector<Object> all;
+        QUORATE_TRY(ask("list", [&](std::string_view line) -> Result<void> {
+            Object one;
+            const auto read = std::from_chars(line.data(), line.data() + line.size(), one.size);
+            if (read.ec != std::errc() || read.ptr == line.data() + line.size())
+                return broken_remote(command_, url_);
+            one.name = line.substr(static_cast<std::size_t>(read.ptr - line.data()) + 1);
+            all.push_back(std::move(one));
+            return {};
+        }));
+        return all;
+    }
+    Result<void> read(const std::string& name, const Sink& to) override {
+        if (name.find('\n') != std::string::npos)
+            return refused("is not the name of an object", url_);
+        return ask("read " + name, to);
+    }
+    Result<std::unique_ptr<Upload>> create(const std::string&) override { return read_only(); }
+    Result<void> remove(const std::string&) override { return read_only(); }
+
+  private:
+    std::unexpected<Failure> read_only() const {
+        return refused("can only be read from here", url_);
+    }
+
+    Result<void> ask(const std::string& request, const Sink& to) {
+        auto connection = connections_.take();
+        if (!connection) connection = std::make_unique<RemoteConnection>(url_, command_);
+        auto answered = connection->ask(request, to);
+        connections_.put_back(std::move(connection));
+        return answered;
+    }
+
+    const std::string url_;
+    const std::vector<std::string> command_;
+    Pool<RemoteConnection> connections_;
 };
 
 }  // namespace

@@ -4,7 +4,8 @@
 //     reach_through("file:///backup", {"kubectl", "exec", "--stdin", pod, "--", "quorate", ...});
 //     const auto store = open_store("file:///backup");
 //
-// Such a store can be listed and read, but not changed.
+// Such a store can be listed and read, but not changed. Each call that runs in parallel with
+// others starts the command once more.
 #pragma once
 
 #include <iosfwd>

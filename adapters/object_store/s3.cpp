@@ -185,10 +185,11 @@ class S3 final : public ObjectStore {
         const auto answer = bucket_.send(call, &download);
         if (!answer) return download.failure(answer.error());
         if (answer->status / 100 == 2) return {};
-        if (const std::string code = error_in(*answer).code;
-            answer->status == 404 && (code == "NoSuchKey" || code.empty()))
+        const S3Error error = error_in(*answer);
+        if (error.status == 404 && (error.code == "NoSuchKey" || error.code.empty()))
             return refused("the object does not exist", bucket_.url_of(name));
-        return download.failure(bucket_.failure_of(call, *answer).error());
+        const auto failure = bucket_.failure_of(call, *answer);
+        return is_archived(error) ? failure : download.failure(failure.error());
     }
 
     Result<std::unique_ptr<Upload>> create(const std::string& name) override {

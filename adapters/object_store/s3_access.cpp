@@ -1,9 +1,29 @@
 #include "adapters/object_store/s3_access.hpp"
 
+#include <algorithm>
+
 #include "adapters/base/url.hpp"
 #include "adapters/object_store/origin.hpp"
 
 namespace quorate::store {
+namespace {
+
+Result<S3Access> with_encryption(S3Access access, const Variables& variables) {
+    access.kms_key = variables.get("AWS_S3_SSE_KMS_KEY_ID");
+    access.encryption = variables.get("AWS_S3_SSE", access.kms_key.empty() ? "" : "aws:kms");
+    const bool uses_kms = access.encryption == "aws:kms" || access.encryption == "aws:kms:dsse";
+    if (!uses_kms && !access.encryption.empty() && access.encryption != "AES256")
+        return refused("must be AES256, aws:kms or aws:kms:dsse", "AWS_S3_SSE");
+    if (!uses_kms && !access.kms_key.empty())
+        return refused("is AES256, which takes no key; use aws:kms, or unset AWS_S3_SSE_KMS_KEY_ID",
+                       "AWS_S3_SSE");
+    // It becomes part of a header, where a line end would begin another one.
+    if (std::ranges::any_of(access.kms_key, [](char c) { return c <= ' ' || c > '~'; }))
+        return refused("must be the ID, the alias or the ARN of a key", "AWS_S3_SSE_KMS_KEY_ID");
+    return access;
+}
+
+}  // namespace
 
 Result<std::string> endpoint_in(const Variables& variables, const std::string& name) {
     std::string url = variables.get(name);
@@ -52,7 +72,7 @@ Result<S3Access> find_s3_access(const Variables& variables) {
         return refused("is virtual, which needs a host name in " + name + ", not an IP address",
                        "AWS_S3_ADDRESSING_STYLE");
     access.ca = variables.certificates("AWS_CA_BUNDLE");
-    return access;
+    return with_encryption(std::move(access), variables);
 }
 
 }  // namespace quorate::store

@@ -20,10 +20,13 @@ struct S3Access {
     std::string region;
     Addressing addressing = Addressing::automatic;
     std::filesystem::path ca;  // empty: the authorities of the system
+    std::string encryption;    // the value of x-amz-server-side-encryption; empty: none is sent
+    std::string kms_key;       // empty: the default key
 };
 
 // From AWS_ENDPOINT_URL_S3 or AWS_ENDPOINT_URL, AWS_REGION or AWS_DEFAULT_REGION,
-// AWS_S3_ADDRESSING_STYLE and AWS_CA_BUNDLE. Refused: one of them is invalid.
+// AWS_S3_ADDRESSING_STYLE, AWS_CA_BUNDLE, AWS_S3_SSE and AWS_S3_SSE_KMS_KEY_ID. Refused: one of
+// them is invalid.
 Result<S3Access> find_s3_access(const Variables& variables);
 
 // The URL in this variable without a slash at its end; empty: it is not set. Refused: it is no

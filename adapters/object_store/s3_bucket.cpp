@@ -3,12 +3,14 @@
 #include <openssl/evp.h>
 
 #include <array>
+#include <utility>
 
 #include "adapters/base/address.hpp"
 #include "adapters/base/base64.hpp"
 #include "adapters/base/sha256.hpp"
 #include "adapters/base/url.hpp"
 #include "adapters/base/utc_stamp.hpp"
+#include "adapters/base/wording.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/object_store/origin.hpp"
 #include "adapters/object_store/s3_error.hpp"
@@ -47,6 +49,11 @@ bool is_redirect(const http::Response& answer) {
            answer.status == 308;
 }
 
+// S3 takes the headers for encryption with these requests, and refuses them with a part.
+bool begins_object(const S3Call& call) {
+    return (call.method == "PUT" && call.query.empty()) || call.query == "uploads=";
+}
+
 // Whether `host` may get the data and the signed requests that are meant for `server`: it is the
 // same machine, or is in the server's domain.
 bool belongs_to(const std::string& host, const std::string& server) {
@@ -69,26 +76,37 @@ std::string Bucket::url_of(const std::string& object) const {
     return "s3://" + name_ + "/" + prefix_ + object;
 }
 
-Result<void> Bucket::reload() {
-    const auto variables = QUORATE_TRY(Variables::read());
-    auto access = QUORATE_TRY(find_s3_access(variables));
-    // The other server may lack the snapshot that the next changes build on.
-    if (working_endpoint_ && *working_endpoint_ != access.endpoint)
-        return refused("has changed while the store was in use; restart the backup",
-                       "AWS_ENDPOINT_URL");
-    access_ = std::move(access);
-    auto credentials = QUORATE_TRY(provider_.current(variables, access_));
-    credentials_ = std::move(credentials);
-    if (!region_.empty()) access_.region = region_;
-    return {};
+Result<Bucket::Route> Bucket::reload(const std::optional<Credentials>& rejected) {
+    return reloading_.run([&]() -> Result<Route> {
+        const Route before = last_route();
+        // Another thread may have renewed them already.
+        if (rejected == before.credentials) provider_.forget();
+        const auto variables = QUORATE_TRY(Variables::read());
+        auto access = QUORATE_TRY(find_s3_access(variables));
+        // The other server may lack the snapshot that the next changes build on.
+        if (before.working_endpoint && *before.working_endpoint != access.endpoint)
+            return refused("has changed while the store was in use; restart the backup",
+                           "AWS_ENDPOINT_URL");
+        auto credentials = QUORATE_TRY(provider_.current(variables, access));
+        const std::scoped_lock lock(mutex_);
+        route_.access = std::move(access);
+        route_.credentials = std::move(credentials);
+        if (!region_.empty()) route_.access.region = region_;
+        return route_;
+    });
 }
 
-std::string Bucket::endpoint() const {
-    return access_.endpoint.empty() ? amazon_endpoint("s3", access_.region) : access_.endpoint;
+Bucket::Route Bucket::last_route() const {
+    const std::scoped_lock lock(mutex_);
+    return route_;
 }
 
-std::string Bucket::address_of(const S3Call& call, bool virtual_host) const {
-    std::string url = endpoint();
+std::string Bucket::Route::endpoint() const {
+    return access.endpoint.empty() ? amazon_endpoint("s3", access.region) : access.endpoint;
+}
+
+std::string Bucket::address_of(const Route& route, const S3Call& call, bool virtual_host) const {
+    std::string url = route.endpoint();
     if (virtual_host)
         url.insert(url.find("://") + 3, name_ + ".");
     else
@@ -98,13 +116,15 @@ std::string Bucket::address_of(const S3Call& call, bool virtual_host) const {
     return call.query.empty() ? url : url + "?" + call.query;
 }
 
-http::Request Bucket::request_for(const S3Call& call, std::string url) const {
+http::Request Bucket::request_for(const Route& route, const S3Call& call, std::string url) {
+    const S3Access& access = route.access;
+    const Credentials& credentials = route.credentials;
     http::Request request{.url = std::move(url),
                           .headers = {"x-amz-content-sha256: " + sha256_in_hex(call.body)},
                           .body = std::string(call.body),
                           .method = call.method,
-                          .s3 = http::S3Key{credentials_.id, credentials_.secret, access_.region},
-                          .ca = access_.ca,
+                          .s3 = http::S3Key{credentials.id, credentials.secret, access.region},
+                          .ca = access.ca,
                           .through_proxy = true,
                           .body_max = xml_bytes_max};
     std::vector<std::string>& headers = request.headers;
@@ -116,47 +136,60 @@ http::Request Bucket::request_for(const S3Call& call, std::string url) const {
         if (const std::string md5 = md5_in_base64(call.body); !md5.empty())
             headers.push_back("Content-MD5: " + md5);
     if (call.only_if_new) headers.emplace_back("If-None-Match: *");
-    if (!credentials_.session.empty())
-        headers.push_back("x-amz-security-token: " + credentials_.session);
+    if (begins_object(call) && !access.encryption.empty())
+        headers.push_back("x-amz-server-side-encryption: " + access.encryption);
+    if (begins_object(call) && !access.kms_key.empty())
+        headers.push_back("x-amz-server-side-encryption-aws-kms-key-id: " + access.kms_key);
+    if (!credentials.session.empty())
+        headers.push_back("x-amz-security-token: " + credentials.session);
     return request;
 }
 
-bool Bucket::may_try_virtual_host() const {
-    return access_.addressing == Addressing::automatic && !access_.endpoint.empty() &&
-           !working_endpoint_ && !needs_virtual_host_ &&
-           !is_ip_address(origin_of(access_.endpoint)->host);
+bool Bucket::Route::may_try_virtual_host() const {
+    return access.addressing == Addressing::automatic && !access.endpoint.empty() &&
+           !working_endpoint && !needs_virtual_host &&
+           !is_ip_address(origin_of(access.endpoint)->host);
 }
 
 // The probe is a listing and never the call itself: a server that ignores the host name would take
 // the prefix for the bucket, and write into another one.
-bool Bucket::answers_as_virtual_host() const {
+bool Bucket::answers_as_virtual_host(const Route& route) const {
     const S3Call list{"GET", "s3:ListBucket", "",
                       "delimiter=%2F&list-type=2&max-keys=1&prefix=" + percent_encoded(prefix_)};
-    const auto answer = http::fetch(request_for(list, address_of(list, true)), probe_deadline);
+    const auto answer =
+        http::fetch(request_for(route, list, address_of(route, list, true)), probe_deadline);
     return answer && parse_xml(answer->body).name == "ListBucketResult";
 }
 
 Result<http::Response> Bucket::send(const S3Call& call, Download* download) {
     std::optional<std::string> redirected;
     bool renewed = false;
-    QUORATE_TRY(reload());
+    Route route = QUORATE_TRY(reload());
     for (int corrections = 0;; ++corrections) {
+        const S3Access& access = route.access;
         const bool virtual_host =
-            access_.addressing == Addressing::automatic
-                ? needs_virtual_host_ || (access_.endpoint.empty() && fits_host_name(name_))
-                : access_.addressing == Addressing::virtual_host;
-        const std::string url = redirected.value_or(address_of(call, virtual_host));
-        auto answer = client_.send(request_for(call, url), download);
-        if (answer && answer->status / 100 == 2) working_endpoint_ = access_.endpoint;
-        if (!answer || answer->status / 100 == 2 || corrections == corrections_max) return answer;
+            access.addressing == Addressing::automatic
+                ? route.needs_virtual_host || (access.endpoint.empty() && fits_host_name(name_))
+                : access.addressing == Addressing::virtual_host;
+        const std::string url = redirected.value_or(address_of(route, call, virtual_host));
+        auto answer = client_.send(request_for(route, call, url), download);
+        if (answer && answer->status / 100 == 2) {
+            const std::scoped_lock lock(mutex_);
+            route_.working_endpoint = access.endpoint;
+            return answer;
+        }
+        if (!answer || corrections == corrections_max) return answer;
 
         const S3Error error = error_in(*answer);
-        const bool other_region = !error.region.empty() && error.region != access_.region;
-        if (other_region) access_.region = region_ = error.region;
+        const bool other_region = !error.region.empty() && error.region != access.region;
+        if (other_region) {
+            const std::scoped_lock lock(mutex_);
+            route.access.region = region_ = error.region;
+        }
         if (is_redirect(*answer) && !answer->header("location").empty()) {
             redirected = follow_location(url, answer->header("location"));
             if (!redirected ||
-                !belongs_to(origin_of(*redirected)->host, origin_of(endpoint())->host))
+                !belongs_to(origin_of(*redirected)->host, origin_of(route.endpoint())->host))
                 return answer;
             continue;
         }
@@ -164,15 +197,18 @@ Result<http::Response> Bucket::send(const S3Call& call, Download* download) {
         // The answer to a HEAD names no cause; that to the next request will.
         if (call.method == "HEAD" || error.status >= 500) return answer;
         if (error.code == "NoSuchKey" && !call.object.empty()) return answer;
-        if (!renewed) {
-            renewed = true;
-            const Credentials rejected = credentials_;
-            if (rejects_credentials(error)) provider_.forget();
-            QUORATE_TRY(reload());
-            if (credentials_ != rejected) continue;
+        if (is_archived(error) || lacks_room(error)) return answer;
+        if (!std::exchange(renewed, true)) {
+            const Credentials used = route.credentials;
+            route = QUORATE_TRY(
+                reload(rejects_credentials(error) ? std::optional(used) : std::nullopt));
+            if (route.credentials != used) continue;
         }
-        if (!may_try_virtual_host() || !answers_as_virtual_host()) return answer;
-        needs_virtual_host_ = true;
+        // Another thread may have found the form of address since this request was sent.
+        if (route.needs_virtual_host && !virtual_host) continue;
+        if (!route.may_try_virtual_host() || !answers_as_virtual_host(route)) return answer;
+        const std::scoped_lock lock(mutex_);
+        route.needs_virtual_host = route_.needs_virtual_host = true;
     }
 }
 
@@ -182,7 +218,8 @@ Result<http::Response> Bucket::must(const S3Call& call) {
     return answer;
 }
 
-std::string Bucket::advice_for(const S3Call& call, const http::Response& answer) const {
+std::string Bucket::advice_for(const Route& route, const S3Call& call,
+                               const http::Response& answer) {
     const S3Error error = error_in(answer);
     if (rejects_time(error))
         return "correct this machine's clock, which shows " + utc_text(clock::wall()) +
@@ -190,7 +227,7 @@ std::string Bucket::advice_for(const S3Call& call, const http::Response& answer)
                     ? ""
                     : ", while the server's shows " + quoted_in_line(answer.header("date")));
     if (rejects_credentials(error))
-        return "check the access key from " + credentials_.source + ", and its secret";
+        return "check the access key from " + route.credentials.source + ", and its secret";
     if (is_redirect(answer) && !answer.header("location").empty()) {
         const auto to = origin_of(answer.header("location"));
         if (!to) return "the redirect is invalid or does not end; check the server and its proxy";
@@ -204,16 +241,33 @@ std::string Bucket::advice_for(const S3Call& call, const http::Response& answer)
     if (error.status == 301 || error.code == "AuthorizationHeaderMalformed")
         return "set AWS_REGION to the bucket's region";
     if (is_transient_in_s3(answer)) return "try again later";
-    const std::string or_address = may_try_virtual_host()
+    const std::string or_address = route.may_try_virtual_host()
                                        ? "; if the server wants the bucket in the host name, set "
                                          "AWS_S3_ADDRESSING_STYLE=virtual"
                                        : "";
+    // The answer is the same whether the key or the bucket's policy denies the request.
+    const std::string or_encryption =
+        !begins_object(call) ? ""
+        : route.access.encryption.empty()
+            ? "; if the bucket's policy demands server-side encryption, set AWS_S3_SSE to AES256 "
+              "or aws:kms"
+            : "; also check AWS_S3_SSE and AWS_S3_SSE_KMS_KEY_ID against the bucket's policy";
     if (error.status == 403)
-        return "allow " + call.permission + " for the access key from " + credentials_.source +
-               or_address;
+        return "allow " + call.permission + " for the access key from " + route.credentials.source +
+               or_encryption + or_address;
     return (error.code.empty() ? "check that AWS_ENDPOINT_URL names an S3 server"
                                : "check the bucket's settings and the server's log") +
            or_address;
+}
+
+std::string Bucket::advice_for_archived(const S3Call& call, const http::Response& answer) const {
+    // Intelligent-Tiering moves the object back for good, and refuses a number of days.
+    const bool is_tiered =
+        parse_xml(answer.body).child("StorageClass").text == "INTELLIGENT_TIERING";
+    return "get it back with aws s3api restore-object --bucket " + as_word(name_) + " --key " +
+           as_word(prefix_ + call.object) + " --restore-request " +
+           (is_tiered ? "'{}'" : "Days=7") +
+           ", and try again when that has ended, which may take hours";
 }
 
 std::unexpected<Failure> Bucket::failure_of(const S3Call& call,
@@ -222,8 +276,14 @@ std::unexpected<Failure> Bucket::failure_of(const S3Call& call,
     const std::string where = url_of(call.object);
     if (error.code == "NoSuchBucket") return refused("the bucket does not exist; create it", name_);
     if (error.status == 412 && call.only_if_new) return refused("already exists", where);
-    const std::string what = describe(error, {credentials_.secret, credentials_.session}) + "; " +
-                             advice_for(call, answer);
+    if (is_archived(error))
+        return refused("the object is archived; " + advice_for_archived(call, answer), where);
+    const Route route = last_route();
+    const std::string said = describe(error, {route.credentials.secret, route.credentials.session});
+    if (lacks_room(error))
+        return unavailable(
+            "the store is full: it " + said + "; make room there, or raise its quota", where);
+    const std::string what = said + "; " + advice_for(route, call, answer);
     return is_transient_in_s3(answer) ? unavailable(what, where) : refused(what, where);
 }
 

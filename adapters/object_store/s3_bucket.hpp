@@ -1,13 +1,16 @@
 // Sends requests to one bucket of S3: signs them with the current credentials, finds the bucket's
-// region and its form of address, follows redirects, and turns errors into one line.
+// region and its form of address, follows redirects, and turns errors into one line. Several
+// threads may send at once; what one learns about the bucket serves all.
 #pragma once
 
+#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
 
 #include "adapters/object_store/retrying_client.hpp"
 #include "adapters/object_store/s3_credentials.hpp"
+#include "adapters/object_store/shared_attempt.hpp"
 
 namespace quorate::store {
 
@@ -39,25 +42,35 @@ class Bucket {
     std::unexpected<Failure> failure_of(const S3Call& call, const http::Response& answer) const;
 
   private:
-    Result<void> reload();
-    std::string endpoint() const;
-    bool may_try_virtual_host() const;
-    bool answers_as_virtual_host() const;
-    std::string address_of(const S3Call& call, bool virtual_host) const;
-    http::Request request_for(const S3Call& call, std::string url) const;
-    std::string advice_for(const S3Call& call, const http::Response& answer) const;
+    // All that decides how a request is sent. Each call works with a copy of its own.
+    struct Route {
+        S3Access access;
+        Credentials credentials;
+        bool needs_virtual_host = false;
+        std::optional<std::string> working_endpoint;  // as configured when a request succeeded
 
-    std::string name_;
-    std::string prefix_;
+        std::string endpoint() const;
+        bool may_try_virtual_host() const;
+    };
+
+    // Reads the variables and the credentials again. `rejected`: what the server has refused.
+    Result<Route> reload(const std::optional<Credentials>& rejected = std::nullopt);
+    Route last_route() const;
+    bool answers_as_virtual_host(const Route& route) const;
+    std::string address_of(const Route& route, const S3Call& call, bool virtual_host) const;
+    static http::Request request_for(const Route& route, const S3Call& call, std::string url);
+    static std::string advice_for(const Route& route, const S3Call& call,
+                                  const http::Response& answer);
+    std::string advice_for_archived(const S3Call& call, const http::Response& answer) const;
+
+    const std::string name_;
+    const std::string prefix_;
     RetryingClient client_;
-    CredentialsProvider provider_;
-    // As they were read for the last request.
-    S3Access access_;
-    Credentials credentials_;
-    // What the server's answers have shown.
-    std::string region_;  // empty: the configured one
-    bool needs_virtual_host_ = false;
-    std::optional<std::string> working_endpoint_;  // as configured when a request succeeded
+    SharedAttempt reloading_;
+    CredentialsProvider provider_;  // only used within `reloading_`
+    mutable std::mutex mutex_;      // for the next two members; never held during a request
+    Route route_;
+    std::string region_;  // as the server has named it; empty: the configured one
 };
 
 }  // namespace quorate::store

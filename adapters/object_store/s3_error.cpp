@@ -60,6 +60,14 @@ bool is_transient_in_s3(const http::Response& answer) {
                 "XAmzContentSHA256Mismatch"});
 }
 
+bool lacks_room(const S3Error& error) {
+    // Ceph reports a quota with status 403, and MinIO with 400.
+    return error.status == 507 ||
+           is_one_of(error.code, {"QuotaExceeded", "XMinioAdminBucketQuotaExceeded"});
+}
+
+bool is_archived(const S3Error& error) { return error.code == "InvalidObjectState"; }
+
 bool rejects_credentials(const S3Error& error) {
     return error.status == 401 ||
            is_one_of(error.code,

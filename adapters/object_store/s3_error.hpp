@@ -25,6 +25,12 @@ bool is_success(const http::Response& answer);
 // Whether Amazon's own clients repeat a request after this answer.
 bool is_transient_in_s3(const http::Response& answer);
 
+// Whether the server's disks are full, or a quota is used up.
+bool lacks_room(const S3Error& error);
+
+// Whether the object exists, but is in a storage class that cannot be read, such as Glacier.
+bool is_archived(const S3Error& error);
+
 // Whether the server does not accept the credentials at all, so that newer ones may help.
 bool rejects_credentials(const S3Error& error);
 

@@ -116,6 +116,64 @@ TEST_F(S3Answers, ADeniedReadIsNotTakenForAMissingObject) {
     EXPECT_EQ(read.error().kind, FailureKind::unavailable);
 }
 
+TEST_F(S3Answers, AnArchivedObjectIsRefusedAtOnceWithTheCommandThatGetsItBack) {
+    set("AWS_ENDPOINT_URL", server.url("localhost"));
+    answer_all(s3_error(403, "InvalidObjectState"));
+    const auto store = *open_store(url + "/my etcd");
+    const auto read = store->read("a", [](std::string_view) { return Result<void>(); });
+    EXPECT_EQ(read.error().kind, FailureKind::refused);
+    EXPECT_THAT(outcome(read),
+                HasSubstr("is archived; get it back with aws s3api restore-object "
+                          "--bucket backups --key 'my etcd/a' --restore-request Days=7,"));
+    EXPECT_EQ(server.requests().size(), 1U);
+    answer_all({403,
+                "<Error><Code>InvalidObjectState</Code>"
+                "<StorageClass>INTELLIGENT_TIERING</StorageClass></Error>"});
+    EXPECT_THAT(get(*store, "a"), HasSubstr("--restore-request '{}',"));
+}
+
+TEST_F(S3Answers, AFullStoreIsReportedAfterOneAttempt) {
+    for (const HttpAnswer& full :
+         {s3_error(507, "XMinioStorageFull"), s3_error(403, "QuotaExceeded"),
+          s3_error(400, "XMinioAdminBucketQuotaExceeded")}) {
+        answer_once("PUT", full);
+        const auto written = put(**open_store(url), "a", "small");
+        ASSERT_THAT(outcome(written),
+                    AllOf(HasSubstr("the store is full"), HasSubstr("make room")));
+        EXPECT_EQ(written.error().kind, FailureKind::unavailable);
+    }
+}
+
+// As Amazon does, this bucket also refuses the header with any request that begins no object.
+TEST_F(S3Answers, APolicyThatDemandsServerSideEncryptionIsNamedAndCanBeMet) {
+    std::string demanded = "AES256 ";
+    const Matches violates = [&](const HttpRequest& request) {
+        const bool begins = has_in_target(request, "uploads=") ||
+                            (request.method == "PUT" && !has_in_target(request, "partNumber="));
+        return request.header("x-amz-server-side-encryption") + " " +
+                   request.header("x-amz-server-side-encryption-aws-kms-key-id") !=
+               (begins ? demanded : " ");
+    };
+    EXPECT_THAT(check_without(violates), HasSubstr("set AWS_S3_SSE to AES256"));
+    set("AWS_S3_SSE", "AES256");
+    EXPECT_EQ(check_without(violates), "ok");
+    demanded = "aws:kms alias/etcd";
+    EXPECT_THAT(check_without(violates), HasSubstr("check AWS_S3_SSE"));
+    set("AWS_S3_SSE", "");
+    set("AWS_S3_SSE_KMS_KEY_ID", "alias/etcd");
+    EXPECT_EQ(outcome(put(**open_store(url), "a", "small")), "ok");
+}
+
+TEST_F(S3Answers, AnInvalidSettingForEncryptionIsNamed) {
+    set("AWS_S3_SSE", "true");
+    EXPECT_THAT(listing_of(url), HasSubstr("AWS_S3_SSE: must be AES256"));
+    set("AWS_S3_SSE", "AES256");
+    set("AWS_S3_SSE_KMS_KEY_ID", "one\ntwo");
+    EXPECT_THAT(listing_of(url), HasSubstr("takes no key"));
+    set("AWS_S3_SSE", "aws:kms");
+    EXPECT_THAT(listing_of(url), HasSubstr("AWS_S3_SSE_KMS_KEY_ID: must be"));
+}
+
 TEST_F(S3Answers, AWrongClockIsNamed) {
     HttpAnswer skewed = s3_error(403, "RequestTimeTooSkewed");
     skewed.headers = {"Date: Tue, 01 Jan 2030 00:00:00 GMT"};
