@@ -1,13 +1,18 @@
-// Objects in a repository of a container registry (OCI Distribution Specification 1.1): each is an
-// artifact with one layer, whose tag is the name of the object.
+// Objects in a repository of a container registry (OCI Distribution Specification 1.1), in the form
+// that registry_artifact.hpp describes. Docker Hub counts each GET of a manifest as a pull and
+// allows few of them, so a manifest is only fetched where a HEAD and the summary do not suffice.
 #include <algorithm>
+#include <map>
+#include <mutex>
+#include <optional>
+#include <tuple>
 #include <utility>
 
-#include "adapters/base/sha256.hpp"
 #include "adapters/base/url.hpp"
 #include "adapters/json/field.hpp"
 #include "adapters/json/reader.hpp"
 #include "adapters/object_store/places.hpp"
+#include "adapters/object_store/registry_artifact.hpp"
 #include "adapters/object_store/registry_repository.hpp"
 
 namespace quorate::store {
@@ -15,107 +20,93 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr const char* artifact_type = "application/vnd.quorate.backup.v1";
-constexpr const char* empty_type = "application/vnd.oci.empty.v1+json";
-constexpr const char* empty_config = "{}";
-
-std::string digest_of(std::string_view bytes) {
-    Sha256 hash;
-    hash.add(bytes);
-    return "sha256:" + hex_of(hash.finish());
-}
-
 std::string manifest_address(const Repository& repository, const std::string& reference) {
     return repository.address_of("manifests/" + percent_encoded(reference, ":"));
 }
 
-// One blob, in parts when it is large.
-class Blob {
+// The summaries that this process has seen, by the name of the object. Each listing replaces them,
+// so there are no more than the store has objects.
+class KnownSummaries {
   public:
-    explicit Blob(Repository& repository) : repository_(repository) {}
-
-    std::uint64_t size() const { return size_; }
-
-    Result<void> send(const std::string& part) {
-        QUORATE_TRY(begin());
-        const std::string range =
-            std::to_string(size_) + "-" + std::to_string(size_ + part.size() - 1);
-        size_ += part.size();
-        return step({.method = "PATCH", .url = location_, .body = part, .range = range});
+    std::optional<ArtifactSummary> find(const std::string& name) const {
+        const std::scoped_lock lock(mutex_);
+        const auto found = all_.find(name);
+        return found == all_.end() ? std::nullopt : std::optional(found->second);
     }
-
-    // `last`: may be the only part.
-    Result<void> finish(const std::string& last, const std::string& digest) {
-        QUORATE_TRY(begin());
-        size_ += last.size();
-        const char* joint = location_.find('?') == std::string::npos ? "?" : "&";
-        return step({"PUT", location_ + joint + "digest=" + digest, last});
+    void put(const std::string& name, ArtifactSummary summary) {
+        const std::scoped_lock lock(mutex_);
+        if (all_.size() < objects_max) all_[name] = std::move(summary);
+    }
+    void replace(std::map<std::string, ArtifactSummary> all) {
+        const std::scoped_lock lock(mutex_);
+        all_ = std::move(all);
     }
 
   private:
-    Result<void> begin() {
-        if (!location_.empty()) return {};
-        return step({"POST", repository_.address_of("blobs/uploads/")});
-    }
-    Result<void> step(const RegistryCall& call) {
-        const auto answer = QUORATE_TRY(repository_.send(call));
-        if (answer.status / 100 != 2) return repository_.failure_of("", answer);
-        if (call.method == "PUT") return {};
-        auto next = QUORATE_TRY(repository_.next_address(call.url, answer.header("location")));
-        location_ = std::move(next);
-        return {};
-    }
-
-    Repository& repository_;
-    std::string location_;  // where it goes on; empty: it has not begun
-    std::uint64_t size_ = 0;
+    mutable std::mutex mutex_;
+    std::map<std::string, ArtifactSummary> all_;
 };
 
 class ArtifactUpload final : public Upload {
   public:
-    ArtifactUpload(Repository& repository, std::string name)
-        : repository_(repository), name_(std::move(name)), blob_(repository) {}
+    ArtifactUpload(Repository& repository, KnownSummaries& summaries, std::string name)
+        : repository_(repository), summaries_(summaries), name_(std::move(name)) {}
 
     Result<void> write(std::string_view bytes) override {
-        hash_.add(bytes);
         while (!bytes.empty()) {
             const std::size_t taken = std::min(bytes.size(), upload_part_size - part_.size());
             part_ += bytes.substr(0, taken);
             bytes.remove_prefix(taken);
-            if (part_.size() < upload_part_size) continue;
-            QUORATE_TRY(blob_.send(part_));
-            part_.clear();
+            if (part_.size() == upload_part_size) QUORATE_TRY(send_layer());
         }
         return {};
     }
 
     Result<void> finish() override {
-        const std::string digest = "sha256:" + hex_of(hash_.finish());
-        QUORATE_TRY(blob_.finish(part_, digest));
-        const std::string config = digest_of(empty_config);
-        Blob empty(repository_);
-        QUORATE_TRY(empty.finish(empty_config, config));
-        const Json manifest = {
-            {"schemaVersion", 2},
-            {"mediaType", manifest_type},
-            {"artifactType", artifact_type},
-            {"config", {{"mediaType", empty_type}, {"digest", config}, {"size", 2}}},
-            {"layers",
-             Json::array({{{"mediaType", "application/octet-stream"},
-                           {"digest", digest},
-                           {"size", blob_.size()},
-                           {"annotations", {{"org.opencontainers.image.title", name_}}}}})}};
-        const auto answer = QUORATE_TRY(repository_.send(
-            {"PUT", manifest_address(repository_, name_), manifest.dump(), manifest_type}));
-        if (answer.status / 100 != 2) return repository_.failure_of(name_, answer);
+        if (!part_.empty() || layers_.empty()) QUORATE_TRY(send_layer());
+        QUORATE_TRY(send_blob(artifact_config));
+        const std::string manifest = artifact_manifest(name_, layers_);
+        QUORATE_TRY(tag(manifest, name_));
+        const ArtifactSummary summary = summary_of(layers_);
+        summaries_.put(name_, summary);
+        // The object is complete. Without this tag, a listing fetches its manifest.
+        std::ignore = tag(manifest, summary_tag(name_, summary));
         return {};
     }
 
   private:
+    Result<void> send_layer() {
+        auto digest = QUORATE_TRY(send_blob(part_));
+        layers_.push_back({std::move(digest), part_.size()});
+        part_.clear();
+        return {};
+    }
+
+    // Returns the digest. Registries disagree about a blob in chunks, and some take none, but all
+    // take a blob in one PUT.
+    Result<std::string> send_blob(std::string_view bytes) {
+        const std::string uploads = repository_.address_of("blobs/uploads/");
+        const auto begun = QUORATE_TRY(repository_.send({"POST", uploads}));
+        if (begun.status / 100 != 2) return repository_.failure_of("", begun);
+        const auto to = QUORATE_TRY(repository_.next_address(uploads, begun.header("location")));
+        std::string digest = digest_of(bytes);
+        const auto answer = QUORATE_TRY(repository_.send(
+            {"PUT", to + (to.contains('?') ? "&" : "?") + "digest=" + digest, bytes}));
+        if (answer.status / 100 != 2) return repository_.failure_of("", answer);
+        return digest;
+    }
+
+    Result<void> tag(const std::string& manifest, const std::string& with) {
+        const auto answer = QUORATE_TRY(repository_.send(
+            {"PUT", manifest_address(repository_, with), manifest, manifest_type}));
+        if (answer.status / 100 != 2) return repository_.failure_of(name_, answer);
+        return {};
+    }
+
     Repository& repository_;
+    KnownSummaries& summaries_;
     std::string name_;
-    Blob blob_;
-    Sha256 hash_;
+    std::vector<Layer> layers_;
     std::string part_;
 };
 
@@ -125,18 +116,22 @@ class Registry final : public ObjectStore {
         : repository_(std::move(access), std::move(name)) {}
 
     Result<std::vector<Object>> objects() override {
-        const auto names = QUORATE_TRY(tags());
         std::vector<Object> all;
-        for (const std::string& name : names) {
-            const auto manifest =
-                QUORATE_TRY(repository_.send({"GET", manifest_address(repository_, name)}));
-            if (manifest.status == 404) continue;  // deleted meanwhile
-            if (manifest.status != 200) return repository_.failure_of(name, manifest);
-            // Of an image, which is no object of ours, this is the size of the first layer.
-            const std::int64_t size = number_field(parse_json(manifest.body), "/layers/0/size");
-            all.push_back({name, static_cast<std::uint64_t>(std::max<std::int64_t>(size, 0))});
+        std::map<std::string, ArtifactSummary> seen;
+        auto listed = summaries_among(QUORATE_TRY(tags()));
+        for (auto& [name, summary] : listed) {
+            if (!summary) summary = summaries_.find(name);
+            if (!summary) {
+                const auto manifest = QUORATE_TRY(find_manifest("GET", name));
+                if (manifest.status == 404) continue;  // deleted meanwhile
+                summary = summary_of(layers_in(manifest.body));
+                summaries_.put(name, *summary);  // A listing that a rate limit ends goes on here.
+            }
+            all.push_back({name, summary->size});
+            seen.emplace(name, std::move(*summary));
         }
-        return sorted_by_name(std::move(all));
+        summaries_.replace(std::move(seen));
+        return all;
     }
 
     Result<void> read(const std::string& name, const Sink& to) override {
@@ -144,34 +139,30 @@ class Registry final : public ObjectStore {
     }
 
     Result<void> read_from(const std::string& name, std::uint64_t offset, const Sink& to) override {
-        const auto manifest = QUORATE_TRY(manifest_of(name));
-        const std::string digest = text_field(parse_json(manifest.body), "/layers/0/digest");
-        if (digest.empty())
-            return refused("has no layer, so Quorate did not write it; delete this tag",
-                           repository_.url_of(name));
-        Download download{to, offset};
-        const auto answer = repository_.send(
-            {"GET", repository_.address_of("blobs/" + percent_encoded(digest, ":"))}, &download);
-        if (!answer) return download.failure(answer.error());
-        if (answer->status / 100 == 2) return {};
-        const auto failure = repository_.failure_of(name, *answer);
-        return answer->status == 404 ? failure : download.failure(failure.error());
+        const auto layers = QUORATE_TRY(layers_of(name));
+        for (const Layer& layer : layers) {
+            if (offset < layer.size) QUORATE_TRY(read_layer(name, layer, {to, offset}));
+            offset -= std::min(offset, layer.size);
+        }
+        return {};
     }
 
     Result<std::unique_ptr<Upload>> create(const std::string& name) override {
-        // This is no HEAD, because the answer to that could not name the cause of an error.
-        const auto answer =
-            QUORATE_TRY(repository_.send({"GET", manifest_address(repository_, name)}));
+        const auto answer = QUORATE_TRY(find_manifest("HEAD", name));
         if (answer.status == 200) return refused("already exists", repository_.url_of(name));
-        if (answer.status != 404) return repository_.failure_of(name, answer);
-        return std::make_unique<ArtifactUpload>(repository_, name);
+        return std::make_unique<ArtifactUpload>(repository_, summaries_, name);
     }
 
-    // The registry frees the space when it collects its garbage.
+    // Both tags go with the manifest. The registry frees the space when it collects its garbage.
     Result<void> remove(const std::string& name) override {
-        const auto manifest = QUORATE_TRY(manifest_of(name));
-        const auto answer = QUORATE_TRY(
-            repository_.send({"DELETE", manifest_address(repository_, digest_of(manifest.body))}));
+        const auto head = QUORATE_TRY(ask_for_manifest("HEAD", name));
+        std::string digest = head.header("docker-content-digest");
+        if (digest.empty()) {
+            const auto manifest = QUORATE_TRY(ask_for_manifest("GET", name));
+            digest = digest_of(manifest.body);
+        }
+        const auto answer =
+            QUORATE_TRY(repository_.send({"DELETE", manifest_address(repository_, digest)}));
         if (answer.status / 100 != 2) return repository_.failure_of(name, answer);
         return {};
     }
@@ -205,17 +196,52 @@ class Registry final : public ObjectStore {
         return endless_listing(repository_.url_of(""));
     }
 
-    Result<http::Response> manifest_of(const std::string& name) {
-        auto answer = repository_.send({"GET", manifest_address(repository_, name)});
-        if (answer && answer->status == 404)
-            return refused("the object does not exist", repository_.url_of(name));
-        if (answer && answer->status == 200) return answer;
-        const Failure cause =
-            answer ? repository_.failure_of(name, *answer).error() : answer.error();
-        return unavailable(cause.what, cause.where);
+    // The answer to a GET or a HEAD has status 200. Refused: there is no such tag.
+    Result<http::Response> ask_for_manifest(const std::string& method, const std::string& name) {
+        auto answer = find_manifest(method, name);
+        if (!answer) return unavailable(answer.error().what, answer.error().where);
+        if (answer->status == 200) return answer;
+        return refused("the object does not exist", repository_.url_of(name));
+    }
+
+    // The answer has status 200 or 404.
+    Result<http::Response> find_manifest(const std::string& method, const std::string& name) {
+        auto answer = QUORATE_TRY(repository_.send({method, manifest_address(repository_, name)}));
+        if (answer.status == 200 || answer.status == 404) return answer;
+        // The answer to a HEAD cannot name the cause of an error.
+        if (method == "HEAD" && !is_transient_status(answer)) return find_manifest("GET", name);
+        return repository_.failure_of(name, answer);
+    }
+
+    Result<std::vector<Layer>> layers_of(const std::string& name) {
+        if (const auto known = summaries_.find(name); known && !known->only_digest.empty()) {
+            // A blob outlives its tag, and another program may have moved the tag.
+            const auto head = QUORATE_TRY(ask_for_manifest("HEAD", name));
+            std::vector<Layer> layers{{known->only_digest, known->size}};
+            if (head.header("docker-content-digest") == digest_of(artifact_manifest(name, layers)))
+                return layers;
+        }
+        const auto manifest = QUORATE_TRY(ask_for_manifest("GET", name));
+        auto layers = layers_in(manifest.body);
+        if (layers.empty())
+            return refused("has no layer, so Quorate did not write it; delete this tag",
+                           repository_.url_of(name));
+        summaries_.put(name, summary_of(layers));
+        return layers;
+    }
+
+    Result<void> read_layer(const std::string& name, const Layer& layer, Download download) {
+        const auto answer = repository_.send(
+            {"GET", repository_.address_of("blobs/" + percent_encoded(layer.digest, ":"))},
+            &download);
+        if (!answer) return download.failure(answer.error());
+        if (answer->status / 100 == 2) return {};
+        const auto failure = repository_.failure_of(name, *answer);
+        return answer->status == 404 ? failure : download.failure(failure.error());
     }
 
     Repository repository_;
+    KnownSummaries summaries_;
 };
 
 }  // namespace

@@ -82,9 +82,10 @@ Result<RegistryAccess> find_registry_access(const std::string& host) {
     const auto server = origin_of("https://" + server_of(host));
     if (!server) return refused("is not a registry; use oci://HOST[:PORT]/repository", host);
     RegistryAccess access{host, *server, variables.certificates("SSL_CERT_FILE")};
-    // As docker does: TLS if the registry has it.
+    // As docker does: TLS if the registry has it. The deadline is long enough for the warning that
+    // names a store that hangs.
     if (is_loopback(server->host) &&
-        !http::fetch({.url = server->text() + "/v2/", .ca = access.ca}, seconds(5)))
+        !http::fetch({.url = server->text() + "/v2/", .ca = access.ca}, seconds(10)))
         access.server = *origin_of("http://" + host);
     return access;
 }

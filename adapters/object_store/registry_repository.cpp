@@ -5,6 +5,7 @@
 #include "adapters/base/url.hpp"
 #include "adapters/json/field.hpp"
 #include "adapters/json/reader.hpp"
+#include "adapters/object_store/registry_artifact.hpp"
 
 namespace quorate::store {
 namespace {
@@ -19,12 +20,23 @@ std::string parameter(const std::string& challenge, const std::string& name) {
     return challenge.substr(from, challenge.find('"', from) - from);
 }
 
+// Distribution, the reference registry, reports a full disk as status 500 with the system's error.
+bool registry_lacks_room(const http::Response& answer) {
+    return answer.status == 507 ||
+           (answer.status == 500 && (answer.body.contains(R"("Err":28})") ||
+                                     answer.body.contains("no space left on device")));
+}
+
+bool is_transient_in_registry(const http::Response& answer) {
+    return is_transient_status(answer) && !registry_lacks_room(answer);
+}
+
 }  // namespace
 
 Repository::Repository(RegistryAccess access, std::string name)
     : access_(std::move(access)),
       name_(std::move(name)),
-      client_("check the registry name, SSL_CERT_FILE and the network") {}
+      client_("check the registry name, SSL_CERT_FILE and the network", is_transient_in_registry) {}
 
 std::string Repository::address_of(const std::string& path) const {
     return access_.server.text() + "/v2/" + name_ + "/" + path;
@@ -43,7 +55,7 @@ Result<std::string> Repository::next_address(const std::string& from,
         url_of(""));
 }
 
-http::Request Repository::request_for(const RegistryCall& call) const {
+http::Request Repository::request_for(const RegistryCall& call, const Login& login) const {
     http::Request request{.url = call.url,
                           .headers = {std::string("Accept: ") + manifest_type, "Expect:"},
                           .body = std::string(call.body),
@@ -52,19 +64,19 @@ http::Request Repository::request_for(const RegistryCall& call) const {
                           .through_proxy = true,
                           .body_max = std::size_t{16} << 20};  // some list all tags on one page
     std::vector<std::string>& headers = request.headers;
-    if (!authorization_.empty() && origin_of(call.url) == access_.server)
-        headers.push_back("Authorization: " + authorization_);
+    if (!login.authorization.empty() && origin_of(call.url) == access_.server)
+        headers.push_back("Authorization: " + login.authorization);
     if (!call.body.empty()) headers.push_back("Content-Type: " + call.type);
     if (call.body.empty() && call.method != "GET" && call.method != "HEAD")
         headers.emplace_back("Content-Length: 0");
-    if (!call.range.empty()) headers.push_back("Content-Range: " + call.range);
     return request;
 }
 
 Result<http::Response> Repository::send(RegistryCall call, Download* download) {
     bool logged_in = false;
+    Login login = last_login();
     for (int redirects = 0;;) {
-        auto answer = client_.send(request_for(call), download);
+        auto answer = client_.send(request_for(call, login), download);
         if (!answer) return answer;
         const std::string location = answer->header("location");
         if (answer->status / 100 == 3 && !location.empty() && ++redirects <= redirects_max) {
@@ -75,26 +87,38 @@ Result<http::Response> Repository::send(RegistryCall call, Download* download) {
         // There was no login yet, or the token has expired, or the login has changed.
         const bool denied = answer->status == 401 || answer->status == 403;
         if (!denied || logged_in || origin_of(call.url) != access_.server) return answer;
-        if (answer->status == 401) challenge_ = answer->header("www-authenticate");
-        const std::string rejected = authorization_;
-        QUORATE_TRY(log_in());
-        if (authorization_ == rejected) return answer;
+        Login next = QUORATE_TRY(log_in(login, *answer, call.method == "DELETE"));
+        if (next.authorization == login.authorization) return answer;
+        login = std::move(next);
         logged_in = true;
     }
 }
 
-Result<void> Repository::log_in() {
-    const auto login = QUORATE_TRY(find_registry_login(access_.host));
-    if (!challenge_.starts_with("Bearer ") && !challenge_.starts_with("bearer ")) {
-        authorization_ = login.empty() ? "" : "Basic " + login;
-        return {};
-    }
-    const auto token = QUORATE_TRY(fetch_token(login));
-    authorization_ = "Bearer " + token;
-    return {};
+Repository::Login Repository::last_login() const {
+    const std::scoped_lock lock(mutex_);
+    return login_;
 }
 
-Result<std::string> Repository::fetch_token(const std::string& login) {
+Result<Repository::Login> Repository::log_in(const Login& rejected, const http::Response& denial,
+                                             bool deletes) {
+    return logging_in_.run([&]() -> Result<Login> {
+        // Another thread may have logged in since the request was sent.
+        const Login last = last_login();
+        if (last.authorization != rejected.authorization && (last.is_for_deletion || !deletes))
+            return last;
+        if (denial.status == 401) challenge_ = denial.header("www-authenticate");
+        const auto password = QUORATE_TRY(find_registry_login(access_.host));
+        Login next{password.empty() ? "" : "Basic " + password, deletes};
+        if (challenge_.starts_with("Bearer ") || challenge_.starts_with("bearer ")) {
+            const auto token = QUORATE_TRY(fetch_token(password, deletes));
+            next.authorization = "Bearer " + token;
+        }
+        const std::scoped_lock lock(mutex_);
+        return login_ = next;
+    });
+}
+
+Result<std::string> Repository::fetch_token(const std::string& password, bool deletes) {
     const std::string realm = parameter(challenge_, "realm");
     const auto origin = origin_of(realm);
     if (!origin || !(origin->tls || origin == access_.server))
@@ -104,11 +128,14 @@ Result<std::string> Repository::fetch_token(const std::string& login) {
             url_of(""));
     http::Request request{.url = realm + (realm.find('?') == std::string::npos ? "?" : "&") +
                                  "service=" + percent_encoded(parameter(challenge_, "service")) +
-                                 "&scope=repository:" + name_ + ":pull,push,delete",
+                                 "&scope=repository:" + name_ + ":pull,push" +
+                                 (deletes ? ",delete" : ""),
                           .ca = access_.ca,
                           .through_proxy = true};
-    if (!login.empty()) request.headers = {"Authorization: Basic " + login};
+    if (!password.empty()) request.headers = {"Authorization: Basic " + password};
     const auto answer = QUORATE_TRY(client_.send(request));
+    // Quay knows no action "delete", and lets a token with "push" delete.
+    if (answer.status == 400 && deletes) return fetch_token(password, false);
     if (answer.status != 200) return failure_of("", answer);
     const nlohmann::json json = parse_json(answer.body);
     std::string token = text_field(json, "/token", text_field(json, "/access_token"));
@@ -126,6 +153,10 @@ std::unexpected<Failure> Repository::failure_of(const std::string& object,
         (code.empty() ? ""
                       : " " + quoted_in_line(code + ": " + text_field(json, "/errors/0/message")));
     const std::string where = url_of(object);
+    if (registry_lacks_room(answer))
+        return unavailable("the store is full: it " + what +
+                               "; make room there, and let the registry collect its garbage",
+                           where);
     if (is_transient_status(answer)) return unavailable(what + "; try again later", where);
     if (answer.status == 401 || answer.status == 403)
         return refused(what + "; log in with docker login, and check this user's permissions",

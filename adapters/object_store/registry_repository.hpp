@@ -1,24 +1,24 @@
 // Sends requests to one repository of a container registry: logs in when the registry asks for it,
 // follows redirects, and turns errors into one line. The login goes only to the registry's own
-// origin and to the https server for tokens that the registry names.
+// origin and to the https server for tokens that the registry names. Several threads may send at
+// once, and share one login.
 #pragma once
 
+#include <mutex>
 #include <string>
 #include <string_view>
 
 #include "adapters/object_store/registry_access.hpp"
 #include "adapters/object_store/retrying_client.hpp"
+#include "adapters/object_store/shared_attempt.hpp"
 
 namespace quorate::store {
-
-inline constexpr const char* manifest_type = "application/vnd.oci.image.manifest.v1+json";
 
 struct RegistryCall {
     std::string method;
     std::string url;
     std::string_view body = {};                     // outlives the call
     std::string type = "application/octet-stream";  // of the body
-    std::string range = {};                         // of the body within its blob: FIRST-LAST
 };
 
 class Repository {
@@ -42,14 +42,23 @@ class Repository {
                                         const http::Response& answer) const;
 
   private:
-    Result<void> log_in();
-    Result<std::string> fetch_token(const std::string& login);
-    http::Request request_for(const RegistryCall& call) const;
+    struct Login {
+        std::string authorization;  // the value of that header; empty: none is sent
+        bool is_for_deletion = false;
+    };
 
-    RegistryAccess access_;
-    std::string name_;
-    std::string challenge_;      // the registry's last WWW-Authenticate
-    std::string authorization_;  // the value of that header; empty: none is sent
+    Login last_login() const;
+    // Returns the login to try after `denial`, the answer to a request with `rejected`.
+    Result<Login> log_in(const Login& rejected, const http::Response& denial, bool deletes);
+    Result<std::string> fetch_token(const std::string& password, bool deletes);
+    http::Request request_for(const RegistryCall& call, const Login& login) const;
+
+    const RegistryAccess access_;
+    const std::string name_;
+    SharedAttempt logging_in_;
+    std::string challenge_;  // the registry's last WWW-Authenticate; only used within `logging_in_`
+    mutable std::mutex mutex_;  // for `login_`
+    Login login_;
     RetryingClient client_;
 };
 
