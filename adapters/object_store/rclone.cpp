@@ -6,12 +6,14 @@
 #include <tuple>
 #include <utility>
 
+#include "adapters/base/wording.hpp"
 #include "adapters/json/field.hpp"
 #include "adapters/json/reader.hpp"
 #include "adapters/object_store/places.hpp"
 #include "adapters/object_store/program_filter.hpp"
 #include "adapters/object_store/retrying_client.hpp"
 #include "adapters/object_store/variables.hpp"
+#include "adapters/object_store/watchdog.hpp"
 
 namespace quorate::store {
 namespace {
@@ -59,13 +61,32 @@ class RcloneRun {
                name.starts_with("AZURE_") || name.starts_with("GOOGLE_");
     }
 
-    // rclone has one exit code for a lost connection and for a refusal, so all failures count as
-    // ones that may pass.
+    // rclone has one exit code for a lost connection and for a refusal, so failures count as ones
+    // that may pass. Only the words of its backends for S3 and Azure show an archived object.
     Result<void> explained(Result<void> done) const {
         if (done || program_->exit_code().value_or(0) == 0) return done;
-        return unavailable("rclone failed: " + quoted_in_line(program_->last_words()) +
+        const std::string said = program_->last_words();
+        const std::string path = as_word(where_.substr(through_rclone.size()));
+        if (said.contains("Object in GLACIER, restore first"))
+            return refused("the object is archived; get it back with rclone backend restore " +
+                               folder_and_filter() +
+                               " -o priority=Standard -o lifetime=7, and try again when that has "
+                               "ended, which may take hours",
+                           where_);
+        if (said.contains("lob in archive tier"))
+            return refused("the object is archived; get it back with rclone settier Hot " + path +
+                               ", and try again when that has ended, which may take hours",
+                           where_);
+        return unavailable("rclone failed: " + quoted_in_line(said) +
                                "; check the remote with rclone lsf and rclone config",
                            where_);
+    }
+
+    // The object in the form that a command for a whole folder takes.
+    std::string folder_and_filter() const {
+        const std::string path = where_.substr(through_rclone.size());
+        const std::size_t name = path.find_last_of("/:") + 1;
+        return as_word(path.substr(0, name)) + " --include " + as_word("/" + path.substr(name));
     }
 
     std::unique_ptr<ProgramFilter> program_;
@@ -79,6 +100,7 @@ Result<bool> run_rclone(Words arguments, const Words& paths, Sink to = ignore_ou
     auto run = QUORATE_TRY(RcloneRun::start(std::move(arguments), paths, std::move(to)));
     if (auto done = run.finish(); !done && !run.found_nothing())
         return std::unexpected(done.error());
+    note_store_progress();
     return !run.found_nothing();
 }
 
@@ -133,6 +155,7 @@ class Rclone final : public ObjectStore {
         std::vector<Object> all;
         std::string line;  // SIZE;NAME
         const auto take = [&](std::string_view bytes) -> Result<void> {
+            note_store_progress();
             for (const char byte : bytes) {
                 if (all.size() == objects_max || line.size() == rclone_line_max)
                     return endless_listing(url_of(""));
@@ -160,8 +183,9 @@ class Rclone final : public ObjectStore {
     Result<void> read_from(const std::string& name, std::uint64_t offset, const Sink& to) override {
         const auto size = QUORATE_TRY(size_at(folder_ + name));
         if (!size) return refused("the object does not exist", url_of(name));
-        QUORATE_TRY(run_rclone({"cat", "--offset=" + std::to_string(offset)}, {folder_ + name},
-                               [&](std::string_view bytes) {
+        // Without --no-traverse, rclone lists the whole folder to find this one object.
+        QUORATE_TRY(run_rclone({"cat", "--no-traverse", "--offset=" + std::to_string(offset)},
+                               {folder_ + name}, [&](std::string_view bytes) {
                                    offset += bytes.size();
                                    return to(bytes);
                                }));
