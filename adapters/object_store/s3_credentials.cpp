@@ -1,10 +1,7 @@
 #include "adapters/object_store/s3_credentials.hpp"
 
 #include <algorithm>
-#include <boost/property_tree/ini_parser.hpp>
-#include <boost/property_tree/ptree.hpp>
 #include <fstream>
-#include <sstream>
 
 #include "adapters/base/address.hpp"
 #include "adapters/base/files.hpp"
@@ -13,6 +10,7 @@
 #include "adapters/clock/clock.hpp"
 #include "adapters/json/field.hpp"
 #include "adapters/json/reader.hpp"
+#include "adapters/object_store/aws_profiles.hpp"
 #include "adapters/object_store/origin.hpp"
 #include "adapters/object_store/retrying_client.hpp"
 #include "adapters/object_store/s3_error.hpp"
@@ -26,6 +24,11 @@ namespace fs = std::filesystem;
 constexpr Span renewal_margin = minutes(5);     // before the expiry; one request may take that long
 constexpr Span renewal_pause = minutes(1);      // after a renewal that failed
 constexpr Span lifetime_default = minutes(15);  // the shortest that Amazon grants
+// The instance's service is on this machine. With a hop limit of 1, a container can connect to it,
+// but never gets the answer.
+constexpr Patience patience_with_instance{{seconds(1), seconds(2)}, 3};
+// The container's service may first have to ask Amazon.
+constexpr Patience patience_with_container{{seconds(2), seconds(5)}, 3};
 
 // A role's credentials, as a server gave them.
 struct Grant {
@@ -71,8 +74,9 @@ Result<Grant> of_web_identity(const Variables& variables, const S3Access& access
 
 // The body of an answer of the container's or the instance's service for credentials. These are
 // never asked through a proxy.
-Result<std::string> ask_metadata(const http::Request& request, const std::string& advice) {
-    auto answer = QUORATE_TRY(RetryingClient(advice).send(request));
+Result<std::string> ask_metadata(const http::Request& request, const std::string& advice,
+                                 Patience patience = patience_with_instance) {
+    auto answer = QUORATE_TRY(RetryingClient(advice).send(request, nullptr, patience));
     if (answer.status == 200) return std::move(answer.body);
     const std::string what = "returned HTTP " + std::to_string(answer.status) + "; " + advice;
     const std::string where = origin_of(request.url)->text();
@@ -109,7 +113,8 @@ Result<Grant> of_container(const Variables& variables, const S3Access& access) {
         return refused("is not one line of text", "AWS_CONTAINER_AUTHORIZATION_TOKEN");
     http::Request request{.url = url, .ca = access.ca};
     if (!token.empty()) request.headers = {"Authorization: " + token};
-    return grant_in(ask_metadata(request, "check the role of the ECS task or of the pod"));
+    return grant_in(ask_metadata(request, "check the role of the ECS task or of the pod",
+                                 patience_with_container));
 }
 
 // Version 2 of EC2's instance metadata service, which wants a session token.
@@ -173,20 +178,15 @@ Result<Source> of_profile(const Variables& variables) {
                 (std::getenv("SUDO_USER") != nullptr ? "; sudo -E keeps the variables" : "") +
                 "; see docs/stores.md",
             "S3");
-    boost::property_tree::ptree all;
-    try {
-        std::istringstream lines(*text);
-        boost::property_tree::read_ini(lines, all);
-    } catch (const boost::property_tree::ini_parser_error& error) {
-        return refused("line " + std::to_string(error.line()) + ": " + error.message(), file);
-    }
-    // Names of profiles may contain dots, which would be a path otherwise.
+    auto all = QUORATE_TRY(parse_aws_profiles(*text, file));
     const auto found = all.find(profile);
-    if (found == all.not_found()) return refused("has no profile [" + profile + "]", file);
-    const auto value = [&](const char* name) { return found->second.get<std::string>(name, ""); };
-    const Credentials key{value("aws_access_key_id"), value("aws_secret_access_key"),
-                          value("aws_session_token"),
-                          "profile [" + profile + "] of " + file.string()};
+    if (found == all.end()) return refused("has no profile [" + profile + "]", file);
+    AwsProfile& values = found->second;
+    // The CLI prefers the token's older name.
+    const char* token =
+        values.contains("aws_security_token") ? "aws_security_token" : "aws_session_token";
+    const Credentials key{values["aws_access_key_id"], values["aws_secret_access_key"],
+                          values[token], "profile [" + profile + "] of " + file.string()};
     if (key.id.empty() || key.secret.empty())
         return refused(
             "profile [" + profile + "] needs aws_access_key_id and aws_secret_access_key", file);

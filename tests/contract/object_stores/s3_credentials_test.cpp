@@ -1,6 +1,7 @@
 // Where the credentials for S3 come from, and that new ones are used while a store is open. The
 // services of roles are played by servers on 127.0.0.1.
 #include <filesystem>
+#include <latch>
 
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/clock/clock.hpp"
@@ -40,6 +41,48 @@ TEST_F(S3Credentials, WhatIsMissingIsNamed) {
     EXPECT_THAT(listing_of(url), HasSubstr("AWS_ROLE_ARN: is not set"));
     set("AWS_SECRET_ACCESS_KEY", "secret");
     EXPECT_THAT(listing_of(url), HasSubstr("AWS_ACCESS_KEY_ID: is not set"));
+}
+
+TEST_F(S3Credentials, TheFileIsReadAsTheAwsCliReadsIt) {
+    const std::string key = "aws_access_key_id = first\naws_secret_access_key = secret\n";
+    for (const std::string& text :
+         Names{"[default]\nAWS_ACCESS_KEY_ID = first\nAWS_SECRET_ACCESS_KEY = secret\n",
+               "[default]\r\naws_access_key_id: first\r\naws_secret_access_key:a=b\r\n",
+               "# mine\n[default] ; work\n  aws_access_key_id=first\n\n  aws_secret_access_key=s",
+               "[default]\n" + key +
+                   "[other]\ns3 =\n  endpoint_url = a\ns3api =\n  endpoint_url = a\n",
+               "[default]\ns3 =\n  aws_access_key_id = nested\n" + key,
+               "[DEFAULT]\naws_access_key_id = other\naws_secret_access_key = secret\n"
+               "[default]\naws_access_key_id = first\n"}) {
+        std::ofstream(dir / "credentials") << text;
+        EXPECT_EQ(listing_of(url), "ok") << text;
+    }
+    session = "token";
+    std::ofstream(dir / "credentials") << "[default]\n" << key << "aws_security_token = token\n";
+    EXPECT_EQ(listing_of(url), "ok");
+}
+
+TEST_F(S3Credentials, AWrongLineOfTheFileIsNamedButNotQuoted) {
+    for (const char* text : {"\nhidden = 1\n", "[default]\nhidden\n", "[hidden]\n[hidden]\n"}) {
+        std::ofstream(dir / "credentials") << text;
+        EXPECT_THAT(listing_of(url),
+                    AllOf(HasSubstr("credentials: line 2 "), Not(HasSubstr("hidden"))));
+    }
+}
+
+// With a hop limit of 1, a container can connect to the service, but gets no answer.
+TEST_F(S3Credentials, AMetadataServiceThatDoesNotAnswerIsGivenUpWithinSeconds) {
+    std::latch given_up(1);
+    const test::ScriptedServer service([&](const HttpRequest&) {
+        given_up.wait();
+        return HttpAnswer{};
+    });
+    set("AWS_EC2_METADATA_SERVICE_ENDPOINT", service.url());
+    set("AWS_EC2_METADATA_DISABLED", "");
+    const Instant began = clock::since_boot();
+    EXPECT_THAT(listing_of(url), AllOf(HasSubstr("timed out"), HasSubstr("hop limit of 2")));
+    EXPECT_LT((clock::since_boot() - began).us, seconds(10).us);
+    given_up.count_down();
 }
 
 TEST_F(S3Credentials, TheFileIsReadAgainEvenWithinAnUpload) {
