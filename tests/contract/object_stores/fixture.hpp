@@ -5,7 +5,9 @@
 
 #include <cstdlib>
 #include <fstream>
+#include <functional>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "adapters/object_store/check.hpp"
@@ -39,6 +41,26 @@ inline Names names_of(ObjectStore& store) {
     for (const Object& object : *all)
         names.push_back(object.name);
     return names;
+}
+
+// The bytes from `offset` on, or the failure.
+inline std::string get_from(ObjectStore& store, const std::string& name, std::uint64_t offset) {
+    std::string all;
+    const auto read = store.read_from(name, offset, [&](std::string_view bytes) {
+        all += bytes;
+        return Result<void>();
+    });
+    return read ? all : outcome(read);
+}
+
+// Calls `work` with "0", "1" and so on, on as many threads as a store allows. Returns the results.
+inline Names on_each_thread(const std::function<std::string(const std::string&)>& work) {
+    Names results(parallel_calls_max);
+    std::vector<std::jthread> threads;
+    for (std::size_t i = 0; i < results.size(); ++i)
+        threads.emplace_back([&, i] { results[i] = work(std::to_string(i)); });
+    threads.clear();
+    return results;
 }
 
 // No credentials of the person or of the machine that runs the tests reach a store.

@@ -1,7 +1,7 @@
 // Objects behind the real rclone: in a directory, in an SFTP server, and in a remote that fails.
 #include <filesystem>
 
-#include "tests/contract/object_stores/fixture.hpp"
+#include "tests/contract/object_stores/scripted_s3.hpp"
 #include "tests/support/free_port.hpp"
 #include "tests/support/process.hpp"
 
@@ -69,6 +69,41 @@ TEST_F(RcloneStore, NeedsARemoteAndTheProgram) {
         EXPECT_THAT(listing_of(place), HasSubstr("use rclone:REMOTE:path"));
     set("PATH", dir.path());
     EXPECT_THAT(outcome(open_store(url)), AllOf(HasSubstr("rclone: "), HasSubstr("install it")));
+}
+
+struct RcloneOverS3 : ScriptedS3 {
+    void SetUp() override {
+        if (!fs::exists("/usr/bin/rclone"))
+            GTEST_SKIP() << "no rclone: tools/setup --test installs it";
+        std::ofstream(dir / "rclone.conf")
+            << "[cloud]\ntype = s3\nprovider = Other\naccess_key_id = a\nsecret_access_key = b\n"
+            << "endpoint = " << server.url() << "\n";
+        objects["a"] = "0123456789";
+        instead = [this](const HttpRequest& request) -> MaybeAnswer {
+            if (request.method == "GET" && is_archived) return s3_error(403, "InvalidObjectState");
+            HttpAnswer answer = as_bucket(request);
+            answer.headers.emplace_back("Last-Modified: Tue, 01 Dec 2026 00:00:00 GMT");
+            return answer;
+        };
+    }
+    const std::string remote = "rclone:cloud:backups/etcd";
+    bool is_archived = false;
+};
+
+TEST_F(RcloneOverS3, ReadsARangeWithoutListingTheFolder) {
+    EXPECT_EQ(get_from(**open_store(remote), "a", 7), "789");
+    for (const HttpRequest& request : server.requests())
+        EXPECT_EQ(request.target, "/backups/etcd/a");
+    EXPECT_THAT(server.requests().back().header("range"), testing::StartsWith("bytes=7-"));
+}
+
+TEST_F(RcloneOverS3, RefusesAnArchivedObject) {
+    is_archived = true;
+    const auto read =
+        (*open_store(remote))->read("a", [](std::string_view) { return Result<void>(); });
+    EXPECT_THAT(outcome(read), HasSubstr("is archived; get it back with rclone backend restore "
+                                         "cloud:backups/etcd/ --include /a "));
+    EXPECT_EQ(read.error().kind, FailureKind::refused);
 }
 
 }  // namespace

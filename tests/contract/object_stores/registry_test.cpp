@@ -69,6 +69,27 @@ TEST_F(RegistryServer, PassesTheCheck) {
     EXPECT_EQ(outcome(check_store(**open_store(url))), "ok");
 }
 
+TEST_F(RegistryServer, ReadsFromAnyOffsetOfAnObjectInSeveralLayers) {
+    start();
+    ASSERT_TRUE(put(**open_store(url), "a", large));
+    const auto store = *open_store(url);
+    for (const std::size_t offset : {upload_part_size - 1, 2 * upload_part_size, large.size() - 1})
+        EXPECT_TRUE(get_from(*store, "a", offset) == large.substr(offset)) << offset;
+}
+
+TEST_F(RegistryServer, KeepsNoTagOfObjectsThatWereDeletedInParallel) {
+    start();
+    const auto store = *open_store(url);
+    for (std::size_t i = 0; i < parallel_calls_max; ++i)
+        ASSERT_TRUE(put(*store, std::to_string(i), i == 0 ? "" : "small"));
+    EXPECT_EQ(get(*store, "0"), "");
+    EXPECT_THAT(
+        on_each_thread([&](const std::string& name) { return outcome(store->remove(name)); }),
+        testing::Each("ok"));
+    EXPECT_TRUE(
+        fs::is_empty(dir / "data/docker/registry/v2/repositories/team/backups/_manifests/tags"));
+}
+
 struct RegistryWithLogin : RegistryServer {
     void SetUp() override {
         RegistryServer::SetUp();

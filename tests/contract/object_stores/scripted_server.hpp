@@ -2,6 +2,7 @@
 // Amazon's services for credentials, and servers that are overloaded, broken or hostile.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -28,22 +29,32 @@ struct HttpAnswer {
     std::size_t cut_after = std::string::npos;  // bytes of the body until the connection is closed
 };
 
+enum class Serving {
+    in_turn,      // one request at a time; each connection is closed after its answer
+    in_parallel,  // a thread for each connection, which stays open
+};
+
 class ScriptedServer {
   public:
-    // `script` is called on the server's thread, for one request at a time.
-    explicit ScriptedServer(std::function<HttpAnswer(const HttpRequest&)> script);
+    // `script` is called on the server's threads.
+    explicit ScriptedServer(std::function<HttpAnswer(const HttpRequest&)> script,
+                            Serving serving = Serving::in_turn);
     ~ScriptedServer();
 
     std::string address(const std::string& host = "127.0.0.1") const;  // HOST:PORT
     std::string url(const std::string& host = "127.0.0.1") const {
         return "http://" + address(host);
     }
-    std::vector<HttpRequest> requests() const;  // all so far
+    std::vector<HttpRequest> requests() const;        // all so far
+    int connections() const { return connections_; }  // accepted so far
 
   private:
-    void serve(int connection);
+    void accept_all();
+    bool serve(int connection);  // one request; false: the connection has ended
 
     std::function<HttpAnswer(const HttpRequest&)> script_;
+    Serving serving_;
+    std::atomic<int> connections_ = 0;
     int listener_ = -1;
     std::uint16_t port_ = 0;
     mutable std::mutex mutex_;
