@@ -8,6 +8,7 @@
 #include "adapters/etcd/snapshot_file.hpp"
 #include "adapters/revisions/import/archive.hpp"
 #include "adapters/revisions/trailer.hpp"
+#include "adapters/seed/member_salvage.hpp"
 #include "adapters/seed/stopped_member.hpp"
 
 namespace quorate::agent {
@@ -34,10 +35,17 @@ Result<void> copy_member(const disk::MemberFiles& from, const disk::MemberFiles&
     return error ? failed("write", error.value(), to.db) : Result<void>();
 }
 
-// Replaces the database by a snapshot with all writes of the log. After a failure it is as before.
-Result<void> replay_log(const disk::MemberFiles& files, const std::string& etcd,
-                        const fs::path& folder) {
+// Replaces the database by a snapshot with all writes of the log, and adds those that cannot be
+// read to `losses`. After a failure the database is as before.
+Result<void> replay_log(const disk::MemberFiles& files, const disk::MemberLog& log,
+                        const std::string& etcd, const fs::path& folder,
+                        std::vector<Loss>& losses) {
     QUORATE_TRY(copy_member(files, disk::files_of_member(folder / "data" / "member")));
+    if (!QUORATE_TRY(damage_to_salvage(folder / "data", log)).empty()) {
+        const auto salvaged = QUORATE_TRY(salvage_member(folder / "data", etcd, folder));
+        losses.append_range(salvaged.losses);
+        return move_durably(salvaged.snapshot, files.db);
+    }
     const auto member = QUORATE_TRY(member_of_copy(etcd, folder));
     if (!member.client) return move_durably(member.snapshot, files.db);
     const fs::path whole = folder / "whole.db";
@@ -59,7 +67,7 @@ Result<void> add_log(const disk::MemberFiles& files, const std::string& etcd,
             {LossKind::log, "is the database of a member whose log (member/wal) " + log.fault +
                                 ", so its last writes may be missing"});
     } else if (log.is_ahead) {
-        const auto replayed = replay_log(files, etcd, folder);
+        const auto replayed = replay_log(files, log, etcd, folder, fetched.losses);
         if (replayed) return {};
         if (replayed.error().kind != FailureKind::refused) return replayed;
         fetched.losses.push_back(

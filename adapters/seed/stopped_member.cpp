@@ -11,6 +11,7 @@
 #include "adapters/process/etcd_binary.hpp"
 #include "adapters/revisions/trailer.hpp"
 #include "adapters/seed/consent.hpp"
+#include "adapters/seed/member_salvage.hpp"
 #include "adapters/seed/private_etcd.hpp"
 #include "core/rules/etcd_versions.hpp"
 
@@ -46,28 +47,12 @@ Result<ServingMember> member_of_db(const backup::Origin& origin, const fs::path&
     return ServingMember{origin, nullptr, db};
 }
 
-}  // namespace
-
-Result<std::vector<Loss>> losses_of_files(const fs::path& data) {
-    const disk::MemberFiles files = disk::files_of_member(etcd_data_in(data) / "member");
-    const auto log = QUORATE_TRY(disk::read_member_log(files));
-    return losses_by_log(log, files.wal);
-}
-
-Result<ServingMember> member_of_files(const fs::path& data, const std::string& etcd,
-                                      const fs::path& scratch, const Consent& consent) {
-    const fs::path own = etcd_data_in(data);
-    if (!present(own / "member")) return refused("holds no etcd data", data);
-    const auto busy = QUORATE_TRY(disk::db_in_use(own));
-    if (busy)
-        return refused("is in use by a running etcd; connect to it with --endpoint instead", data);
-    const disk::MemberFiles files = disk::files_of_member(own / "member");
-    const auto log = QUORATE_TRY(disk::read_member_log(files));
-    if (!log.fault.empty() && !present(files.db)) return refused("holds no etcd data", data);
-    QUORATE_TRY(check_consent(losses_by_log(log, files.wal), consent, data));
+Result<ServingMember> member_of_sound_files(const fs::path& data, const disk::MemberLog& log,
+                                            const std::string& etcd, const fs::path& scratch) {
     QUORATE_TRY(make_directory(scratch / "data"));
     std::error_code error;
-    fs::copy(own / "member", scratch / "data" / "member", fs::copy_options::recursive, error);
+    fs::copy(etcd_data_in(data) / "member", scratch / "data" / "member",
+             fs::copy_options::recursive, error);
     if (error) return failed("copy " + data.string(), error.value(), scratch);
     // From 3.6 on etcd does not start on v2 keys.
     const bool db_alone = !log.fault.empty() || (log.v2_keys != 0U && !log.is_ahead);
@@ -78,10 +63,50 @@ Result<ServingMember> member_of_files(const fs::path& data, const std::string& e
             "beside v2 keys; start its own etcd, stop it cleanly, and try again (" +
                 member.error().what + ")",
             data);
+    if (member) member->origin.etcd_cluster = log.cluster;
+    return member;
+}
+
+Result<ServingMember> member_of_damaged_files(const fs::path& data, const std::string& etcd,
+                                              const fs::path& scratch, const Consent& consent) {
+    const auto salvaged = QUORATE_TRY(salvage_member(etcd_data_in(data), etcd, scratch));
+    QUORATE_TRY(check_consent(salvaged.losses, consent, data));
+    backup::Origin origin;
+    origin.etcd_version = to_text(salvaged.etcd_version);
+    origin.etcd_cluster = salvaged.cluster;
+    return ServingMember{origin, nullptr, salvaged.snapshot};
+}
+
+}  // namespace
+
+Result<std::vector<Loss>> losses_of_files(const fs::path& data) {
+    const disk::MemberFiles files = disk::files_of_member(etcd_data_in(data) / "member");
+    const auto log = QUORATE_TRY(disk::read_member_log(files));
+    return losses_by_log(log, files.wal);
+}
+
+Result<ServingMember> member_of_files(const fs::path& data, const std::string& etcd,
+                                      const fs::path& scratch, const Consent& consent,
+                                      const Warn& warn) {
+    const fs::path own = etcd_data_in(data);
+    if (!present(own / "member")) return refused("holds no etcd data", data);
+    const auto busy = QUORATE_TRY(disk::db_in_use(own));
+    if (busy)
+        return refused("is in use by a running etcd; connect to it with --endpoint instead", data);
+    const disk::MemberFiles files = disk::files_of_member(own / "member");
+    const auto log = QUORATE_TRY(disk::read_member_log(files));
+    const std::string damage = QUORATE_TRY(damage_to_salvage(own, log));
+    if (damage.empty() && !log.fault.empty() && !present(files.db))
+        return refused("holds no etcd data", data);
+    QUORATE_TRY(check_consent(losses_by_log(log, files.wal), consent, data));
+    auto member = damage.empty() ? member_of_sound_files(data, log, etcd, scratch)
+                                 : member_of_damaged_files(data, etcd, scratch, consent);
     if (!member) return member;
+    if (!damage.empty() && warn)
+        warn(data.string() +
+             ": is damaged, so the snapshot is made from what can be read: " + damage);
     backup::Origin& origin = member->origin;
     const machine::Layout home = machine::layout_at(machine::normal_path(data).parent_path());
-    origin.etcd_cluster = log.cluster;
     origin.lineage = Lineage{timeline_text(origin.etcd_cluster)};
     origin.member = data.filename();
     origin.name = cluster_name(machine::Layout(machine::normal_path(data)));
