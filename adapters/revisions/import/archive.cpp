@@ -9,6 +9,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -97,6 +98,7 @@ struct Search {
     std::set<fs::path> damaged_kine_logs;
     std::set<fs::path> wal_folders;  // their segments are kept in wal
     std::set<std::string> unfit;     // keys that must not be restored
+    std::string unread;              // the program of the first file that cannot be unpacked
 };
 
 // Keeps a file in the folder of the search.
@@ -292,18 +294,27 @@ class Encrypted final : public Reader {
             auto started = store::ProgramFilter::start_decryption(
                 search_.how.private_key,
                 [this](std::string_view plain) { return content_.write(plain); });
-            if (!started) return std::unexpected(started.error());
+            if (!started) return failure_of(FailureCause::input, started.error());
             age_ = std::move(*started);
         }
-        return age_->write(bytes);
+        return explained(age_->write(bytes));
     }
 
     Result<void> finish() override {
-        auto whole = age_->finish();
+        auto whole = explained(age_->finish());
         return whole ? content_.finish() : whole;
     }
 
   private:
+    // age has one exit code for all failures. One that concerns the key shows no damage.
+    Result<void> explained(Result<void> result) const {
+        if (result || result.error().where != "age" || !result.error().what.contains("identit"))
+            return result;
+        return failure_of(FailureCause::needs_key,
+                          "cannot be decrypted with " + search_.how.private_key.string() + " (" +
+                              result.error().what + "); give another file with --identity");
+    }
+
     Search& search_;
     File content_;
     std::unique_ptr<store::ProgramFilter> age_;
@@ -317,7 +328,8 @@ bool is_bbolt(std::string_view head) {
 
 bool is_database(std::string_view head) { return head.starts_with(sqlite_magic) || is_bbolt(head); }
 
-// `Format`: a TarReader or a ZipReader. vCluster alone begins the names in it with a slash.
+// `Format`: a TarReader or a ZipReader. In a tar archive, a name that begins with a slash is a key
+// of vCluster. In a zip archive it is a file, as RKE1 names its snapshot.
 template <typename Format>
 class Archive final : public Reader {
   public:
@@ -334,7 +346,9 @@ class Archive final : public Reader {
         name_ = name;
         text_.clear();
         file_.reset();
-        if (name.starts_with('/') && name != "/vcluster/snapshot/db") return {};
+        if (std::is_same_v<Format, TarReader> && name.starts_with('/') &&
+            name != "/vcluster/snapshot/db")
+            return {};
         // Two numbers of 16 digits and a suffix.
         const fs::path path = name;
         const bool is_numbered = path.stem().string().size() == 33;
@@ -391,6 +405,13 @@ bool is_zlib(std::string_view head) {
            0;
 }
 
+// A backup in one of these may be sound, so it must not count as one without a snapshot.
+constexpr std::pair<std::string_view, const char*> unread_wrappings[] = {
+    {"\xFD\x37zXZ", "xz"},       {"BZh", "bzip2"},           {"\x04\x22\x4D\x18", "lz4"},
+    {"7z\xBC\xAF", "7-Zip"},     {"Salted__", "openssl"},    {"-----BEGIN PGP MESSAGE", "gpg"},
+    {"\x8C\x0D\x04", "gpg"},     {"\x84\x5E\x03", "gpg"},    {"\x85\x01\x8C\x03", "gpg"},
+    {"\x85\x02\x0C\x03", "gpg"}, {"\x85\x01\x0C\x03", "gpg"}};
+
 Result<std::unique_ptr<Reader>> reader_of(std::string_view head, Search& search, const Nested& at) {
     const auto has = [&](std::size_t offset, std::string_view magic) {
         return head.size() >= offset && head.substr(offset).starts_with(magic);
@@ -417,6 +438,8 @@ Result<std::unique_ptr<Reader>> reader_of(std::string_view head, Search& search,
         if (has(0, "age-encryption.org/") || has(0, "-----BEGIN AGE ENCRYPTED FILE"))
             return std::make_unique<Encrypted>(search, next);
     }
+    for (const auto& [magic, program] : unread_wrappings)
+        if (has(0, magic) && search.unread.empty()) search.unread = program;
     if (!head.empty() && name.string().ends_with("-wal") && search.damaged_kine_logs.size() < 100)
         search.damaged_kine_logs.insert(name);
     return std::make_unique<Ignored>();
@@ -497,6 +520,10 @@ Result<void> find_snapshot(const fs::path& backup, Search& search) {
         return read_kine(backup, search.to, search.how.size_max);
     File file(search, {backup});
     QUORATE_TRY(read_to_its_end(backup, file));
+    if (!search.found && !search.unread.empty())
+        return failure_of(
+            FailureCause::input,
+            "was packed with " + search.unread + ", which Quorate does not read; unpack it first");
     if (!search.found) return damaged("contains no etcd snapshot");
     if (is_kept_open(backup) &&
         (search.kine == unwrapped(backup) || search.bare_db == unwrapped(backup)))

@@ -29,6 +29,11 @@ std::optional<std::uint64_t> zip64_size(std::string_view extras) {
     return std::nullopt;
 }
 
+std::unexpected<Failure> unusual_zip() {
+    return failure_of(FailureCause::input,
+                      "is a zip archive of an unusual kind; unpack all of it first");
+}
+
 }  // namespace
 
 struct ZipReader::Parts {
@@ -48,7 +53,7 @@ struct ZipReader::Parts {
             expects = Expects::nothing;
             return {};
         }
-        if (!held.starts_with("PK\x03\x04")) return refused("an archive entry is damaged", of_zip);
+        if (!held.starts_with("PK\x03\x04")) return damage("an archive entry is damaged");
         if (!hold(zip_header_size, bytes)) return {};
         const auto number = [&](std::size_t at, std::size_t size) {
             return disk::load_le(std::string_view(held).substr(at), size);
@@ -66,9 +71,8 @@ struct ZipReader::Parts {
         const std::string name = std::exchange(held, {}).substr(zip_header_size, name_size);
         constexpr std::uint64_t stored = 0;
         constexpr std::uint64_t deflated = 8;
-        if (is_encrypted || (method != stored && method != deflated))
-            return failure_of(FailureCause::input,
-                              "is a zip archive of an unusual kind; unpack all of it first");
+        if (is_encrypted || (method != stored && method != deflated)) return unusual_zip();
+        lacks_size = method == stored && has_descriptor && left == 0;
         crc = 0;
         unpacked = 0;
         inflater.reset();
@@ -112,11 +116,15 @@ struct ZipReader::Parts {
     }
 
     Result<void> end_file() {
-        if (crc != expected_crc)
-            return failure_of(FailureCause::input,
-                              "a file in it differs from its checksum; try to unpack it", of_zip);
+        if (crc != expected_crc) return damage("a file in it differs from its checksum");
         expects = Expects::header;
         return see.end();
+    }
+
+    // A stream does not show where a file ends that is neither compressed nor has its size before
+    // it. Such a file is read as an empty one, so what follows proves no damage.
+    Result<void> damage(const char* what) const {
+        return lacks_size ? unusual_zip() : refused(what, of_zip);
     }
 
     TarReader::See see;
@@ -125,6 +133,7 @@ struct ZipReader::Parts {
     std::optional<store::Inflater> inflater;
     bool has_descriptor = false;
     bool is_wide = false;
+    bool lacks_size = false;
     std::uint64_t left = 0;  // bytes of a file that is not compressed
     std::uint64_t unpacked = 0;
     std::uint64_t expected_crc = 0;

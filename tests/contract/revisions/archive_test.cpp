@@ -245,7 +245,7 @@ TEST_F(KineArchives, WhoseLogCannotBeUsedAreRefused) {
         {"mkdir old; mv state.db-wal old; tar cf backup state.db old", "is not the log of"},
         {"tar cPf backup $PWD/state.db*", "absolute name"},
         {"truncate -s +1M state.db-wal; tar cSf backup state.db*", "sparse file"},
-        {"python3 zip.py 0 state.db-wal state.db | cat > backup", "is damaged"},
+        {"python3 zip.py 0 state.db-wal state.db | cat > backup", "unusual kind"},
     };
     for (const auto& [script, reason] : wrong) {
         const std::string said = unpack(script);
