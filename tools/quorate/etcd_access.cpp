@@ -2,6 +2,14 @@
 
 namespace quorate::cli {
 
+void add_endpoint(const Verb& verb, std::string& endpoint, backup::EtcdAccess& access) {
+    verb.add_option("--endpoint", endpoint,
+                    "an etcd to use instead of this cluster: the client URLs or HOST:PORT of its "
+                    "members, such as https://db-0:2379,https://db-1:2379")
+        .instead_of_dir();
+    add_etcd_access(verb, access);
+}
+
 void add_etcd_access(const Verb& verb, backup::EtcdAccess& access) {
     verb.add_option(
             "--cert-dir", access.keys,

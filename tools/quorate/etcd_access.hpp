@@ -7,6 +7,9 @@
 
 namespace quorate::cli {
 
+// --endpoint, and those of add_etcd_access().
+void add_endpoint(const Verb& verb, std::string& endpoint, backup::EtcdAccess& access);
+
 // --endpoint must have been added before.
 void add_etcd_access(const Verb& verb, backup::EtcdAccess& access);
 

@@ -14,6 +14,7 @@
 #include "adapters/backup/continuous_backup.hpp"
 #include "adapters/backup/default_retention.hpp"
 #include "adapters/backup/drill.hpp"
+#include "adapters/backup/endpoints.hpp"
 #include "adapters/backup/prune.hpp"
 #include "adapters/backup/schedule.hpp"
 #include "adapters/backup/spool.hpp"
@@ -130,9 +131,10 @@ fs::path workplace_of_backup(const BackupFollowArguments& arguments, const Remot
 
 // An etcd that Quorate does not run may hold keys of the v2 API, which no backup has.
 Result<ServingMember> member_without_loss(const BackupFollowArguments& arguments,
-                                          const fs::path& scratch) {
-    auto member = backup::member_at(arguments.endpoint, arguments.access, scratch);
+                                          backup::Endpoints& endpoints) {
+    auto member = endpoints.member();
     if (!member || !member->port) return member;
+    endpoints.learn_members(*member);
     const auto losses = loss_of_v2_keys(etcd::count_v2_keys(*member->port, seconds(30)));
     QUORATE_TRY(check_consent(losses, arguments.accepted_losses, arguments.endpoint));
     return member;
@@ -222,9 +224,10 @@ Result<void> follow(BackupFollowArguments arguments) {
     std::signal(SIGALRM, give_up);
 
     const Scratch keys(scratch_path(workplace, "follow"));
+    backup::Endpoints endpoints(arguments.endpoint, arguments.access, keys.path());
     const auto find_member = [&] {
         return has_cluster ? target->member(MemberChoice::any)
-                           : member_without_loss(arguments, keys.path());
+                           : member_without_loss(arguments, endpoints);
     };
     if (!arguments.endpoint.empty())
         if (const auto member = find_member();
@@ -284,10 +287,7 @@ void add_backup_follow(const Verb& backup) {
         "follow", "runs a continuous backup in the foreground, also of an etcd without Quorate");
     verb.add_option("store", arguments->store, store_help).required();
     verb.add_option("--dir", arguments->dir, "directory of the cluster").show_default();
-    verb.add_option("--endpoint", arguments->endpoint,
-                    "client URL of an etcd to use instead of this cluster, such as https://db:2379")
-        .instead_of_dir();
-    add_etcd_access(verb, arguments->access);
+    add_endpoint(verb, arguments->endpoint, arguments->access);
     verb.add_option("--schedule", arguments->schedule,
                     "when to take a new snapshot: an interval (6h) or a cron schedule "
                     "(@daily, \"0 3 * * *\")")

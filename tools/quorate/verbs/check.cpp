@@ -15,6 +15,7 @@
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/remote/target.hpp"
+#include "tools/quorate/restore/source.hpp"
 #include "tools/quorate/user/directory_owner.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
@@ -29,6 +30,7 @@ struct CheckArguments : TargetArguments {
     backup::EtcdAccess access;
     std::string data;
     std::string snapshot;
+    std::string private_key;
 };
 
 Result<checkup::Checkup> check_data(const std::filesystem::path& named) {
@@ -42,22 +44,31 @@ Result<checkup::Checkup> check_data(const std::filesystem::path& named) {
     if (report.in_use) return refused("is in use by etcd; check it with --endpoint", data);
     if (report.shape == DiskShape::empty)
         return refused("has no data of etcd; give the directory that holds member/", data);
-    return checkup::judge(report, report.marked_as_removed);
+    checkup::Checkup result = checkup::judge(report, report.marked_as_removed);
+    for (checkup::Finding& finding : result.findings)
+        if (finding.check == "damage")
+            finding.next_step +=
+                ", or save what can be read: quorate backup create STORE --data " + as_word(data);
+    return result;
 }
 
-Result<checkup::Checkup> check_snapshot(const std::filesystem::path& file, const Scratch& scratch) {
+Result<checkup::Checkup> check_snapshot(const CheckArguments& arguments, const Scratch& scratch) {
+    const std::filesystem::path file = arguments.snapshot;
     std::error_code error;
     if (!std::filesystem::is_regular_file(file, error))
         return refused("is no file; check the path", file);
     QUORATE_TRY(make_directory(scratch.path()));
-    const auto unpacked = revisions::unpack_backup(file, scratch / "db", {scratch / "unpacked"});
+    const auto unpacked = revisions::unpack_backup(file, scratch / "db",
+                                                   {scratch / "unpacked", arguments.private_key});
     std::optional<Failure> fault;
     if (!unpacked)
         fault = unpacked.error();
     else if (const auto db = disk::read_db(scratch / "db"); !db)
         fault = db.error();
     if (!fault) return checkup::Checkup{};
-    if (fault->kind != FailureKind::refused || fault->cause == FailureCause::needs_key)
+    // A file that was not unpacked for lack of a key, or for its format or size, may be sound.
+    if (fault->kind != FailureKind::refused || fault->cause == FailureCause::needs_key ||
+        fault->cause == FailureCause::input)
         return std::unexpected(*fault);
     return checkup::Checkup{
         {{"snapshot", file.string() + ": " + fault->what, "take a new snapshot, and check it"}},
@@ -68,7 +79,7 @@ Result<checkup::Checkup> check_subject(const CheckArguments& arguments) {
     if (!arguments.data.empty()) return check_data(arguments.data);
     std::error_code error;  // the first use names the cause
     const Scratch scratch(scratch_path(std::filesystem::temp_directory_path(error), "check"));
-    if (!arguments.snapshot.empty()) return check_snapshot(arguments.snapshot, scratch);
+    if (!arguments.snapshot.empty()) return check_snapshot(arguments, scratch);
     const auto etcd =
         QUORATE_TRY(checkup::survey(arguments.endpoint, arguments.access, scratch.path()));
     return checkup::judge(etcd);
@@ -113,7 +124,7 @@ Result<void> run_check(CheckArguments arguments) {
                                             arguments.access));
     if (arguments.endpoint.empty() && arguments.data.empty() && arguments.snapshot.empty())
         return check_cluster(arguments);
-    for (const std::string& path : {arguments.data, arguments.snapshot})
+    for (const std::string& path : {arguments.data, arguments.snapshot, arguments.private_key})
         if (!path.empty() && !present(path))
             return bad_input(path + ": does not exist; check the path");
     return print_checkup(arguments, QUORATE_TRY(from_cluster(check_subject(arguments))));
@@ -137,16 +148,14 @@ void add_check(const Verb& program, NewLocator new_locator) {
 void add_check_also_of_any_etcd(const Verb& program, NewLocator new_locator) {
     const auto arguments = std::make_shared<CheckArguments>(new_locator);
     const Verb verb = add_check_verb(program, arguments);
-    verb.add_option("--endpoint", arguments->endpoint,
-                    "client URL of an etcd to check instead, such as https://db:2379")
-        .instead_of_dir();
-    add_etcd_access(verb, arguments->access);
+    add_endpoint(verb, arguments->endpoint, arguments->access);
     verb.add_option("--data", arguments->data, "data directory of a stopped member")
         .instead_of_dir()
         .excludes({"--endpoint"});
-    verb.add_option("--snapshot-file", arguments->snapshot, "snapshot file, not encrypted")
+    verb.add_option("--snapshot-file", arguments->snapshot, "snapshot file, or an archive with one")
         .instead_of_dir()
         .excludes({"--endpoint", "--data"});
+    verb.add_option("--identity", arguments->private_key, identity_help).needs("--snapshot-file");
 }
 
 }  // namespace quorate::cli

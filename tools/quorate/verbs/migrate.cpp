@@ -7,6 +7,7 @@
 #include <iostream>
 #include <nlohmann/json.hpp>
 
+#include "adapters/backup/endpoints.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/json/text.hpp"
 #include "adapters/migration/client_switch.hpp"
@@ -454,7 +455,8 @@ Result<void> explain_migration(const MigrateArguments& arguments) {
 // Whether the clients of this store may have been switched to the cluster of this directory.
 bool was_migrated_here(const machine::Layout& layout, const migration::MigrationSource& source) {
     const auto is_it = [place = with_absolute_paths(source).place](const std::string& other) {
-        return place.substr(0, place.find('?')) == other.substr(0, other.find('?'));
+        return place.substr(0, place.find('?')) == other.substr(0, other.find('?')) ||
+               backup::share_an_address(place, other);
     };
     if (const auto other = others_migration(layout))
         return source_needs_watching(other->claim.phase) && is_it(other->claim.source);

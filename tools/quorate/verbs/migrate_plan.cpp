@@ -7,6 +7,7 @@
 #include <limits>
 #include <nlohmann/json.hpp>
 
+#include "adapters/backup/endpoints.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/sha256.hpp"
 #include "adapters/clock/clock.hpp"
@@ -383,10 +384,18 @@ Result<GivenSource> given_source(const SourceArguments& arguments, const machine
     migration::MigrationSource source = arguments.source;
     if (!is_pod(layout) && arguments.reads_secrets)
         return refused("is for pods; use --password-file and --cert-dir", "--secrets-on-stdin");
-    if (!is_pod(layout)) return GivenSource{source, std::nullopt};
+    const auto add_schemes = [&](bool has_certificates) {
+        if (!present(source.place))
+            source.place = backup::with_schemes(source.place, has_certificates);
+    };
+    if (!is_pod(layout)) {
+        add_schemes(!source.keys.empty());
+        return GivenSource{source, std::nullopt};
+    }
     auto secrets = QUORATE_TRY(arguments.reads_secrets ? secrets_on_input() : secrets_of(source));
     if (source.place.empty())
         QUORATE_TRY(take_store_of_values("/etc/quorate/external-stores.json", source, secrets));
+    add_schemes(!secrets.ca.empty() || !secrets.certificate.empty());
     QUORATE_TRY(keep_secrets(secrets, folder, source));
     return GivenSource{source, secrets};
 }

@@ -153,7 +153,7 @@ Result<void> create_from_any_etcd(CreateArguments arguments) {
         return arguments.data.empty()
                    ? backup::member_at(arguments.endpoint, arguments.access, scratch.path())
                    : agent::member_of_files(arguments.data, arguments.etcd, scratch.path(),
-                                            arguments.accepted_losses);
+                                            arguments.accepted_losses, warn);
     });
 }
 
@@ -173,10 +173,7 @@ void add_create_also_of_any_etcd(const Verb& backup, NewLocator new_locator) {
     const Verb verb = backup.add_verb("create", "takes a snapshot from a serving member");
     verb.add_option("store", arguments->store, store_help);
     arguments->locator->add_options(verb);
-    verb.add_option("--endpoint", arguments->endpoint,
-                    "client URL of an etcd to use instead of this cluster, such as https://db:2379")
-        .instead_of_dir();
-    add_etcd_access(verb, arguments->access);
+    add_endpoint(verb, arguments->endpoint, arguments->access);
     verb.add_option("--data", arguments->data,
                     "data directory of a stopped member, or DIR/replica-K")
         .instead_of_dir()

@@ -11,6 +11,7 @@
 #include "tools/quorate/etcd_access.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/target.hpp"
+#include "tools/quorate/restore/source.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {
@@ -27,6 +28,7 @@ struct UsageArguments : TargetArguments {
     std::string endpoint;
     backup::EtcdAccess access;
     std::string snapshot;
+    std::string private_key;
 };
 
 nlohmann::json usage_json(const revisions::UsageRow& row) {
@@ -107,8 +109,8 @@ Result<void> usage_of_snapshot(const UsageArguments& arguments, const Scratch& s
     if (!present(arguments.snapshot))
         return bad_input(arguments.snapshot + ": no such file; check the path");
     QUORATE_TRY(make_directory(scratch.path()));
-    const auto unpacked =
-        revisions::unpack_backup(arguments.snapshot, scratch / "db", {scratch / "unpacked"});
+    const auto unpacked = revisions::unpack_backup(arguments.snapshot, scratch / "db",
+                                                   {scratch / "unpacked", arguments.private_key});
     if (unpacked) return print_usage(arguments, scratch);
     Failure fault = unpacked.error();
     if (fault.kind != FailureKind::refused) return std::unexpected(fault);
@@ -154,14 +156,12 @@ void add_usage(const Verb& program, NewLocator new_locator) {
 void add_usage_also_of_any_etcd(const Verb& program, NewLocator new_locator) {
     const auto arguments = std::make_shared<UsageArguments>(new_locator);
     const Verb verb = add_usage_verb(program, arguments);
-    verb.add_option("--endpoint", arguments->endpoint,
-                    "client URL of an etcd to use instead of this cluster, such as https://db:2379")
-        .instead_of_dir();
-    add_etcd_access(verb, arguments->access);
+    add_endpoint(verb, arguments->endpoint, arguments->access);
     verb.add_option("--snapshot-file", arguments->snapshot,
                     "snapshot file to use instead of this cluster")
         .instead_of_dir()
         .excludes({"--endpoint"});
+    verb.add_option("--identity", arguments->private_key, identity_help).needs("--snapshot-file");
 }
 
 }  // namespace quorate::cli
