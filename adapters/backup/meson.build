@@ -9,6 +9,7 @@ adapters_backup = static_library('adapters_backup',
 adapters_backup_run = static_library('adapters_backup_run',
   'continuous_backup.cpp', 'drill.cpp', 'run_reporter.cpp', 'member.cpp', 'prune.cpp', 'default_retention.cpp',
   'unchecked_start.cpp',
+  'store_copy.cpp',
   include_directories: root,
   link_with: [adapters_backup, adapters_metrics, adapters_process, core_engine],
   dependencies: [light, json, threads], override_options: together)

@@ -5,5 +5,8 @@ test('revisions', executable('revisions', 'archive_test.cpp', 'deltas_test.cpp',
   env: {'QUORATE_BINARY': quorate.full_path()}, depends: quorate, suite: 'contract', timeout: 150,
   priority: 3)  # it waits for most of its time, so others run beside it
 
+test('store-copy', executable('store_copy', 'store_copy_test.cpp',
+  include_directories: root, link_with: adapters_backup_run, dependencies: [gtest_main, threads]), suite: 'contract')
+
 test('local-store', executable('local_store', 'local_store_test.cpp',
   include_directories: root, link_with: adapters_backup, dependencies: [gtest_main]), suite: 'contract')

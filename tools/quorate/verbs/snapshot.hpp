@@ -1,4 +1,4 @@
-// The verbs below `backup` that take a snapshot.
+// The verbs below `backup` that take a snapshot, or copy one.
 #pragma once
 
 #include "tools/quorate/verbs/verbs.hpp"
@@ -11,5 +11,6 @@ inline constexpr const char* store_help =
 
 void add_create(const Verb& backup, NewLocator new_locator);
 void add_create_also_of_any_etcd(const Verb& backup, NewLocator new_locator);
+void add_copy(const Verb& backup, NewLocator new_locator);
 
 }  // namespace quorate::cli
