@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 
 #include "adapters/backup/endorsement.hpp"
+#include "adapters/backup/local_store.hpp"
 #include "adapters/backup/manifest.hpp"
 #include "adapters/backup/prune.hpp"
 #include "adapters/backup/snapshot.hpp"
@@ -24,10 +25,12 @@
 #include "adapters/seed/stopped_member.hpp"
 #include "adapters/seed/verify_snapshot.hpp"
 #include "adapters/server/setup/backup_setup.hpp"
+#include "adapters/server/setup/setup.hpp"
 #include "core/rules/backup/signers.hpp"
 #include "core/rules/etcd_versions.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/accept_loss.hpp"
+#include "tools/quorate/home.hpp"
 #include "tools/quorate/print/output.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/local_backup.hpp"
@@ -56,6 +59,7 @@ using backup::Manifest;
 
 struct SnapshotArguments {
     std::string output = "text";
+    std::string dir;  // of the cluster; empty: the program names none
     std::string store;
     Source source;  // without its place
     std::string to;
@@ -222,23 +226,91 @@ Result<void> get(const SnapshotArguments& arguments) {
     return {};
 }
 
+// nullopt: the directory has no server, as in a pod and for the plugin.
+std::optional<process::EtcdBinary> etcd_of_directory(const std::string& dir) {
+    if (dir.empty()) return std::nullopt;
+    const auto setup = machine::read_setup(home_at(dir).setup()).value_or(std::nullopt);
+    if (!setup) return std::nullopt;
+    const auto etcd = process::find_etcd(setup->etcd.string());
+    return etcd ? std::optional(*etcd) : std::nullopt;
+}
+
+// A restore would run the cluster's own etcd. For the snapshot of another cluster, the release that
+// it was taken from comes nearest to that.
+Result<process::EtcdBinary> etcd_to_verify(const Manifest& snapshot,
+                                           const SnapshotArguments& arguments) {
+    const auto own = etcd_of_directory(arguments.dir);
+    if (own && !snapshot.signer.empty() && snapshot.signer == arguments.source.asker.signer)
+        return *own;
+    const Version wanted = parse_version(snapshot.origin.etcd_version);
+    if (wanted == Version{}) return own ? *own : process::find_etcd("");
+    std::vector<process::EtcdBinary> found = process::bundled_etcds();
+    if (own) found.insert(found.begin(), *own);
+    if (const auto path = process::in_path("etcd"))
+        if (const auto etcd = process::find_etcd(path->string())) found.push_back(*etcd);
+    std::erase_if(found, [](const auto& etcd) {
+        return !agent::restore_tool(etcd.path, etcd.version).has_value();
+    });
+    if (found.empty()) return process::find_etcd("");
+    // etcd reads the data of an earlier release, and not always that of a later one.
+    const auto distance = [&](const process::EtcdBinary& etcd) {
+        const int minors = static_cast<int>(etcd.version.minor) - static_cast<int>(wanted.minor);
+        return std::tuple(minors < 0, std::abs(minors), etcd.version != wanted);
+    };
+    const process::EtcdBinary nearest = std::ranges::min(found, {}, distance);
+    if (minor_text(nearest.version) != minor_text(wanted))
+        warn(snapshot.name + ": is from etcd " + to_text(wanted) + ", and no etcd " +
+             minor_text(wanted) + " was found; to verify it with that release, add --etcd PATH");
+    return nearest;
+}
+
+// Whether the store has the mark now. A reader that may not write can verify all the same.
+bool mark_as_verified(store::ObjectStore& store, const std::string& place, const Manifest& snapshot,
+                      Instant at, const Json& result) {
+    // Only agents write there, since they account for its room.
+    if (backup::is_local_backup(place)) return false;
+    const auto noted = backup::note_drill(store, snapshot.name, at, json_line(result));
+    if (!noted) warn("the store keeps no mark of this verification: " + text_of(noted.error()));
+    return noted.has_value();
+}
+
 Result<void> verify(const SnapshotArguments& arguments) {
     auto store = QUORATE_TRY(as_input(store::open_store(arguments.store)));
-    const auto etcd = QUORATE_TRY(as_input(process::find_etcd(arguments.etcd)));
-    QUORATE_TRY(as_input(agent::restore_tool(etcd.path, etcd.version)));
+    std::optional<process::EtcdBinary> named;
+    if (!arguments.etcd.empty()) named = QUORATE_TRY(as_input(process::find_etcd(arguments.etcd)));
     // Before the choice, since a backup that runs adds to the store meanwhile.
     const auto listed = list_for(*store, arguments.source);
     const auto one = QUORATE_TRY(chosen(*store, source_of(arguments)));
+    const auto etcd = named ? *named : QUORATE_TRY(as_input(etcd_to_verify(one, arguments)));
+    QUORATE_TRY(as_input(agent::restore_tool(etcd.path, etcd.version)));
     const Revision written = agent::newest_written(QUORATE_TRY(listed), one);
     std::error_code error;
     const auto workplace = std::filesystem::temp_directory_path(error);
     const auto served = agent::verify_snapshot(
         *store, one, {etcd.path, etcd.version, workplace, arguments.source.private_key});
     if (!served) return unusable(served.error());
-    std::cout << one.name << ": etcd " << to_text(etcd.version) << " restored it and served "
-              << render_keys(served->keys) << " at revision " << served->revision.value
-              << std::endl;
-    if (!arguments.source.name.empty() || served->revision >= written) return {};
+    const bool passed = !arguments.source.name.empty() || served->revision >= written;
+    const Instant now = clock::wall();
+    Json result = {{"snapshot", one.name},
+                   {"sha256", one.sha256},
+                   {"cluster_name", one.origin.name},
+                   {"timeline", timeline_text(one.origin.etcd_cluster)},
+                   {"revision", served->revision.value},
+                   {"keys", served->keys},
+                   {"etcd_version", to_text(etcd.version)},
+                   {"quorate_version", QUORATE_VERSION},
+                   {"verified_at", utc_text(now)},
+                   {"verified_at_us", now.us},
+                   {"passed", passed}};
+    const bool is_marked = passed && mark_as_verified(*store, arguments.store, one, now, result);
+    result["marked"] = is_marked;
+    if (arguments.output == "json")
+        std::cout << json_lines(result) << std::endl;
+    else
+        std::cout << one.name << ": etcd " << to_text(etcd.version) << " restored it and served "
+                  << render_keys(served->keys) << " at revision " << served->revision.value
+                  << std::endl;
+    if (passed) return {};
     return failure_of(FailureCause::snapshot,
                       "the backup went on to revision " + std::to_string(written.value) +
                           ", but those objects are damaged or missing; take a new snapshot",
@@ -312,6 +384,7 @@ void add_store_verbs(const Verb& verb, const std::shared_ptr<Locator>& locator) 
             if (arguments->store.empty()) arguments->store = QUORATE_TRY(default_store(*locator));
             if (QUORATE_TRY(locator->run_at_store(words(*arguments)))) return {};
             arguments->source.asker.signer = locator->own_signer();
+            arguments->dir = locator->directory();
             return here(*arguments);
         });
     };
@@ -346,9 +419,17 @@ void add_store_verbs(const Verb& verb, const std::shared_ptr<Locator>& locator) 
     const Verb verified =
         add("verify", "verifies a snapshot by restoring it into a temporary etcd");
     verified.add_option("name", arguments->source.name, "snapshot name; default: the newest");
-    verified.add_option("--etcd", arguments->etcd, "etcd binary; default: as for up");
+    verified.add_option(
+        "--etcd", arguments->etcd,
+        "etcd binary, or a bundled release such as 3.5; default: the cluster's release");
+    add_output(verified, arguments->output);
     add_choice_options(verified, arguments->source);
-    runs(verified, verify, [](const auto& a) { return words_naming_snapshot("verify", a); });
+    runs(verified, verify, [](const auto& a) {
+        Words words = words_naming_snapshot("verify", a);
+        // A pod with an earlier Quorate does not know the option.
+        if (a.output != "text") words.insert(words.end(), {"--output", a.output});
+        return words;
+    });
 
     const Verb deleted = add("delete", "deletes the named snapshots");
     deleted.add_option("names", arguments->names, "snapshots, as shown by list").required();
@@ -382,11 +463,13 @@ void add_backup_of_pods(const Verb& program, NewLocator new_locator) {
     const Verb verb = program.add_verb("backup", "takes and manages snapshots of etcd");
     add_create(verb, new_locator);
     add_store_verbs(verb, new_locator());
+    add_copy(verb, new_locator);
 }
 
 void add_snapshot_verbs(const Verb& backup, NewLocator new_locator) {
     add_create_also_of_any_etcd(backup, new_locator);
     add_store_verbs(backup, new_locator());
+    add_copy(backup, new_locator);
 }
 
 }  // namespace quorate::cli
