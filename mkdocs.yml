@@ -27,6 +27,7 @@ nav:
       - docs/limits.md
       - docs/install.md
       - docs/servers/trial.md
+      - docs/any-etcd.md
       - docs/sizing.md
   - Install:
       - On servers:

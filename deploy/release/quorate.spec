@@ -28,6 +28,7 @@ cp -a "%{tree}/usr" "%{buildroot}"
 %files
 /usr/bin/*
 /usr/lib/quorate
+/usr/lib/systemd/system/quorate-backup.service
 /usr/share/bash-completion/completions/quorate
 /usr/share/fish/vendor_completions.d/quorate.fish
 /usr/share/zsh/site-functions/_quorate

@@ -164,6 +164,12 @@ class Release(unittest.TestCase):
         self.assertIn("#compdef quorate", (share / "zsh/vendor-completions/_quorate").read_text())
         self.assertIn("status", run(self.tree / "usr/bin/kubectl_complete-quorate", "st"))
 
+    def test_both_packages_have_the_unit_of_the_backup_and_do_not_enable_it(self):
+        for listed in (run("dpkg-deb", "--contents", self.file("quorate_*.deb")),
+                       run("rpm", "--query", "--list", "--package", self.file("*.rpm"))):
+            self.assertEqual(re.findall(r"/\S*\.service$", listed, re.MULTILINE),
+                             ["/usr/lib/systemd/system/quorate-backup.service"])
+
     def test_the_chart_is_complete(self):
         self.unpack("quorate-[0-9]*.tgz")
         run("diff", "--recursive", ROOT / "deploy/chart", self.tree)

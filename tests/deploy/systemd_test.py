@@ -469,6 +469,32 @@ class InstalledServers(WithMachines):
         self.assert_key_is_kept()
 
 
+class BackupOfAnotherEtcd(unittest.TestCase):
+    def test_the_unit_backs_up_outlasts_an_upgrade_and_ends_with_the_package(self):
+        machine = Machine("a", pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())) / "a")
+        self.addCleanup(machine.discard)
+        machine.prepare()
+        machine.boot()
+        machine.install_package()
+        machine.must("systemd-run --unit plain /usr/lib/quorate/etcd --data-dir /var/lib/plain")
+        (machine.root / "etc/default/quorate-backup").write_text("STORE=file:///srv/backup\nOPTIONS=--endpoint localhost:2379\n")
+        for line in commands_in("docs/any-etcd.md", "Then start it:"):
+            machine.must(line.removeprefix("sudo "))
+
+        def write_and_await_backup(key):
+            until("etcd", lambda: machine.attempt(f"etcdctl put {key} value").returncode == 0)
+            revision = json.loads(machine.must(f"etcdctl get {key} --write-out json"))["header"]["revision"]
+            until(key, lambda: f"at revision {revision}" in machine.attempt("quorate backup verify file:///srv/backup").stdout)
+            return machine.must("systemctl show --property MainPID --value quorate-backup")
+
+        before = write_and_await_backup("before")
+        machine.install_package()
+        until("a restart", lambda: machine.must("systemctl show --property MainPID --value quorate-backup") != before)
+        write_and_await_backup("after")
+        machine.must("dpkg --remove quorate")
+        self.assertEqual(machine.attempt("systemctl is-active quorate-backup").stdout, "inactive\n")
+
+
 def make_network():
     script = "mkdir -p /run/netns; mount --types tmpfs netns /run/netns; ip link add bridge0 up type bridge;"
     for name, address in ADDRESSES.items():

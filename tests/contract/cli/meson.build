@@ -15,6 +15,8 @@ foreach name : ['help', 'old_backups']
   test(name, find_program(name + '_test.py'), args: [meson.project_source_root(), quorate], suite: 'contract')
 endforeach
 
+test('any_etcd', find_program('any_etcd_test.py'), args: [meson.project_source_root(), quorate], suite: 'contract', timeout: 600)
+
 test('sudo', find_program('sudo_test.py'), args: [meson.project_source_root(), quorate], suite: 'contract', timeout: 600)
 
 migrating_replica = executable('migrating_replica', 'migrating_replica.cpp',
