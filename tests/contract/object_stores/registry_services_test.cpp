@@ -8,13 +8,14 @@ namespace quorate::store {
 namespace {
 
 struct HostedRegistry : StoreTest {
-    // The token is the list of actions that were asked for.
+    // The token is the list of actions that were asked for, and a serial number.
     void demand_tokens(bool knows_delete) {
         instead = [=, this](const test::HttpRequest& request) -> std::optional<test::HttpAnswer> {
             if (request.target.starts_with("/token")) {
                 scopes.push_back(request.target.substr(request.target.rfind(':') + 1));
                 if (!knows_delete && scopes.back().contains("delete")) return test::HttpAnswer{400};
-                return test::HttpAnswer{200, R"({"token": ")" + scopes.back() + "\"}"};
+                return test::HttpAnswer{
+                    200, R"({"token": ")" + scopes.back() + std::to_string(scopes.size()) + "\"}"};
             }
             const char* needed = knows_delete && request.method == "DELETE" ? "delete" : "push";
             const bool expires =
@@ -89,6 +90,15 @@ TEST_F(HostedRegistry, IsAskedForTheRightToDeleteOnlyForADeletion) {
     ASSERT_EQ(outcome(put(*store, "a", "small")), "ok");
     EXPECT_EQ(outcome(store->remove("a")), "ok");
     EXPECT_EQ(scopes, (Names{"pull,push", "pull,push,delete"}));
+}
+
+// Quay answers 400 to a scope with another action than pull, push and *.
+TEST_F(HostedRegistry, ThatKnowsNoRightToDeleteIsWrittenAndPruned) {
+    demand_tokens(false);
+    const auto store = *open_store(url);
+    ASSERT_EQ(outcome(put(*store, "a", "small")), "ok");
+    expires_at_delete = true;
+    EXPECT_EQ(outcome(store->remove("a")), "ok");
 }
 
 TEST_F(HostedRegistry, ThatIsFullIsReportedAfterOneAttempt) {
