@@ -91,11 +91,15 @@ bool is_part_of_key(std::string_view name) {
            name == "AWS_SESSION_TOKEN";
 }
 
+bool is_cloud_variable(std::string_view name) {
+    return name.starts_with("AZURE_") || name.starts_with("GOOGLE_");
+}
+
 bool is_store_variable(std::string_view name) {
     if (name.find('=') != name.npos) return false;  // the name would end there
     return name.starts_with("AWS_") || name.starts_with("RCLONE_") || name == "DOCKER_CONFIG" ||
            name == "SSL_CERT_FILE" || name == "QUORATE_STORE_SECRETS_DIR" ||
-           name.ends_with("_PROXY") || name.ends_with("_proxy");
+           name.ends_with("_PROXY") || name.ends_with("_proxy") || is_cloud_variable(name);
 }
 
 Result<Variables> store_variables(const BackupSettings& settings,
@@ -104,7 +108,8 @@ Result<Variables> store_variables(const BackupSettings& settings,
     Variables all = settings.environment;
     for (const auto& [name, value] : credentials) {
         const bool is_read_there = name.starts_with("AWS_") || name.starts_with("RCLONE_") ||
-                                   name == "SSL_CERT_FILE" || name.find('.') != std::string::npos;
+                                   is_cloud_variable(name) || name == "SSL_CERT_FILE" ||
+                                   name.find('.') != std::string::npos;
         if (is_read_there)
             all["QUORATE_STORE_SECRETS_DIR"] = directory;
         else

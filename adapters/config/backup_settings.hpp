@@ -61,6 +61,8 @@ Result<void> write_credentials(const std::filesystem::path& directory, const Var
 
 // Whether this variable is part of an S3 key.
 bool is_part_of_key(std::string_view name);
+// One of Azure's or Google's libraries, which only rclone reads.
+bool is_cloud_variable(std::string_view name);
 // One that a store reads, such as AWS_REGION or HTTPS_PROXY.
 bool is_store_variable(std::string_view name);
 

@@ -34,14 +34,16 @@ using agent::Variables;
 
 bool variable_is_path(std::string_view name) {
     return name.ends_with("_FILE") || name.ends_with("_DIR") || name.ends_with("_CONFIG") ||
-           name == "AWS_CA_BUNDLE";
+           name == "AWS_CA_BUNDLE" || name == "AZURE_CLIENT_CERTIFICATE_PATH" ||
+           name == "GOOGLE_APPLICATION_CREDENTIALS";
 }
 
-// Any option of rclone may be a password, and so may a part of a proxy's URL.
+// Any option of rclone or of a cloud may be a password, and so may a part of a proxy's URL.
 bool variable_is_secret(std::string_view name, const std::string& value) {
     if (variable_is_path(name)) return false;
-    return name.starts_with("RCLONE_") || name.ends_with("_TOKEN") ||
-           name.find("_KEY") != std::string_view::npos || value.find('@') != std::string::npos;
+    return name.starts_with("RCLONE_") || agent::is_cloud_variable(name) ||
+           name.ends_with("_TOKEN") || name.find("_KEY") != std::string_view::npos ||
+           value.find('@') != std::string::npos;
 }
 
 // These say which identity is used. They are replaced together, so that two never mix.
@@ -88,6 +90,9 @@ void remember_own_variables(BackupPlan& plan, bool is_other_store) {
         });
     for (const auto& [name, value] : own)
         all[name] = value;
+    // All servers get a copy, so secrets that this store cannot need are left out.
+    if (!place.starts_with("rclone:"))
+        std::erase_if(all, [](const auto& one) { return agent::is_cloud_variable(one.first); });
     // ~/.aws, ~/.docker and ~/.config/rclone are found by it, and a service may have none.
     if (const char* home = std::getenv("HOME")) {
         if (is_other_store) all.erase("HOME");
@@ -398,7 +403,9 @@ void use_remembered_variables(const Layout& layout, const std::string& place) {
 std::vector<std::string> environment_without_store_variables() {
     std::vector<std::string> all = whole_environment();
     std::erase_if(all, [](const std::string& assignment) {
-        return is_store_variable(assignment.substr(0, assignment.find('=')));
+        // Earlier releases did not remember those of a cloud, so a unit may be their only source.
+        const std::string name = assignment.substr(0, assignment.find('='));
+        return is_store_variable(name) && !agent::is_cloud_variable(name);
     });
     return all;
 }

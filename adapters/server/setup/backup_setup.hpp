@@ -79,7 +79,8 @@ std::string render(const BackupPlan& plan, const Layout& layout);
 // the variables that D remembers. To be called before the process has threads.
 void use_remembered_variables(const Layout& layout, const std::string& place);
 
-// This process's environment as NAME=value, without what plan_backup() would remember.
+// This process's environment as NAME=value, without what plan_backup() would remember. The
+// variables of Azure and Google stay, and remembered ones of the same name replace them.
 std::vector<std::string> environment_without_store_variables();
 
 // The environment of this process names a key, a profile or a role for stores.
