@@ -4,11 +4,13 @@
 #include <charconv>
 #include <utility>
 
+#include "adapters/backup/spool.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/http/client.hpp"
 #include "adapters/pki/signing_key.hpp"
 #include "adapters/status/prompt.hpp"
+#include "core/rules/backup/queue.hpp"
 #include "core/rules/backup/read_back.hpp"
 #include "core/rules/backup/stored_backup.hpp"
 
@@ -29,6 +31,7 @@ std::vector<std::string> follow_arguments(const BackupSpec& spec, const BackupSe
     const auto add = [&words](const char* option, const std::string& value) {
         if (!value.empty()) words.insert(words.end(), {option, value});
     };
+    add("--spool", spec.spool);
     if (!settings.continuous) words.emplace_back("--snapshots-only");
     add("--schedule", settings.schedule);
     add("--keep", settings.keep.empty() && settings.keep_by_default ? "default" : settings.keep);
@@ -39,6 +42,14 @@ std::vector<std::string> follow_arguments(const BackupSpec& spec, const BackupSe
         add("--encrypt-to", key);
     if (settings.with_identity) add("--cluster-identity", spec.identity);
     return words;
+}
+
+process::KeptProgram queue_sender(const BackupSpec& spec) {
+    process::KeptProgram sender = spec.program;
+    sender.name += "'s queue";
+    sender.may_exit = true;
+    if (!sender.log.empty()) sender.log.replace_filename(sender.log.stem().string() + "-queue.log");
+    return sender;
 }
 
 Result<std::string> write_identity(const BackupSpec& spec, const BackupSettings& settings) {
@@ -83,6 +94,7 @@ struct Backup::Reading {
     Result<Variables> variables = Variables();
     Result<std::string> report = std::string();
     std::string signing_key = {};
+    Bytes left_in_queue = {};
     std::optional<Result<std::string>> identity = {};  // nullopt: it was not read this time
 };
 
@@ -94,10 +106,16 @@ Backup::Backup(Loop& loop, Tasks& tasks, BackupSpec spec, LogLine log_line)
       program_(loop, spec_.program,
                {std::bind_front(log_line_, log::Level::warning),
                 std::bind_front(log_line_, log::Level::info)}),
+      sender_(loop, queue_sender(spec_),
+              {.warn = std::bind_front(log_line_, log::Level::warning),
+               .note = std::bind_front(log_line_, log::Level::info),
+               .starts_again =
+                   [](const ChildExit& exit) { return exit.status != 0 || exit.signal != 0; }}),
       question_timer_(loop) {}
 
 void Backup::run(bool wanted) {
     wanted_ = wanted;
+    follow_queue();
     if (wanted)
         refresh();
     else
@@ -128,6 +146,8 @@ void Backup::refresh() {
         return std::function<void()>([this, request, reading = read(spec_, request)] {
             take(request, reading);
             update_access();
+            left_in_queue_ = reading.left_in_queue;
+            follow_queue();
             list_store();
         });
     });
@@ -144,7 +164,10 @@ Backup::Reading Backup::read(const BackupSpec& spec, const Request& request) {
     if (request.reads_signing_key)
         reading.signing_key = pki::public_signing_key(spec.signing_key).value_or("");
     reading.variables = store_variables(settings, spec.credentials);
-    if (!request.is_responsible) return reading;
+    if (!request.is_responsible) {
+        reading.left_in_queue = Bytes{backup::Spool(spec.spool).unsent()};
+        return reading;
+    }
     if (request.reads_identity) reading.identity = write_identity(spec, settings);
     if (!settings.pod.empty() && !spec.is_backup_pod) {
         reading.report =
@@ -268,6 +291,23 @@ void Backup::follow_readings(const ReplicaEvidence& evidence) {
         return;
     log_line_(log::Level::warning, "backup: checks the store again, because " + read->what);
     stop();
+}
+
+void Backup::follow_queue() {
+    const bool sends = sends_left_queue({.has_queue = left_in_queue_ > Bytes{},
+                                         .runs_backup = wanted_ || phase_ != ProgramPhase::stopped,
+                                         .reaches_store = access_ && !access_->is_of_another_pod});
+    const auto wanted = sends ? access_ : nullptr;
+    // A sender with other credentials ends first, and the next call starts the new one.
+    if (sender_access_ && sender_access_ != wanted) {
+        sender_access_.reset();
+        return sender_.stop([] {});
+    }
+    if (!wanted) return;
+    sender_access_ = wanted;
+    sender_.program().arguments = {"backup", "send", wanted->store, "--spool", spec_.spool};
+    sender_.program().environment = wanted->environment;
+    sender_.allow_start(true);
 }
 
 void Backup::start() {
@@ -410,7 +450,10 @@ BackupReport Backup::report() const {
     report.encrypted = is_encrypted(*settings_);
     report.signing_key = signing_key_;
     report.running = wanted_;
-    if (!wanted_) return report;
+    if (!wanted_) {
+        if (left_in_queue_ > Bytes{}) report.queues = {{.size = left_in_queue_}};
+        return report;
+    }
     const Instant now = clock::since_boot();
     const BackupFacts facts{
         .continuous = settings_->continuous,

@@ -1,6 +1,7 @@
 // The backup as one agent sees it. Every agent reads the backup's settings again each second. The
 // agent that the core chooses (core/lifecycles/backup.cpp) runs `quorate backup follow` with
 // them, starts it again when they change, and judges its reports (core/rules/backup/health.hpp).
+// Any other agent sends what is left in its own queue (core/rules/backup/queue.hpp).
 #pragma once
 
 #include <cstdint>
@@ -78,6 +79,7 @@ class Backup {
     void take(const Request& request, const Reading& reading);
     void take_identity(const Result<std::string>& identity);
     void update_access();
+    void follow_queue();
     void start();
     void stop();
     void note_progress(BackupProgress progress);
@@ -99,6 +101,9 @@ class Backup {
     const BackupSpec spec_;
     const LogLine log_line_;
     process::Keeper program_;
+    process::Keeper sender_;                       // of the queue that `program_` has left
+    std::shared_ptr<const Access> sender_access_;  // null: the sender is not wanted
+    Bytes left_in_queue_;
     LastParsed<Result<BackupSettings>> parsed_settings_;
     LastParsed<BackupProgress> parsed_report_;
     ProgramPhase phase_ = ProgramPhase::stopped;

@@ -23,8 +23,6 @@ process::KeptProgram local_program(const BackupSpec& spec, const backup::LocalSt
     program.name = "local backup";
     if (!program.log.empty()) program.log.replace_filename("local-backup.log");
     std::vector<std::string>& words = program.arguments;
-    if (const auto spool = std::ranges::find(words, "--spool"); spool != words.end())
-        words.erase(spool, spool + 2);
     words.insert(words.begin(), {"backup", "local", store.directory().parent_path(), "--report",
                                  report, "--quota", std::to_string(quota.value)});
     return program;

@@ -14,6 +14,7 @@
 #include "adapters/json/codec.hpp"
 #include "adapters/json/reader.hpp"
 #include "adapters/json/text.hpp"
+#include "core/rules/backup/queue.hpp"
 
 namespace quorate::backup {
 namespace {
@@ -108,11 +109,15 @@ Pieces pieces_among(const std::vector<store::Object>& objects) {
     return all;
 }
 
-// The records of each revision.
-Result<std::map<Revision, std::string>> records_in(store::ObjectStore& store, const Piece& piece) {
+// The records of each revision that `within` has too.
+Result<std::map<Revision, std::string>> records_in(store::ObjectStore& store, const Piece& piece,
+                                                   const Piece& within) {
     std::map<Revision, std::string> records;
     revisions::LeaseTimes ignored;
-    const auto add = [&](const etcd::Change& change) { records[change.revision] += change.record; };
+    const auto add = [&](const etcd::Change& change) {
+        if (change.revision >= within.first && change.revision <= within.last)
+            records[change.revision] += change.record;
+    };
     QUORATE_TRY(read_piece(store, piece, {}, add, ignored));
     return records;
 }
@@ -143,11 +148,11 @@ Result<Comparison> compare_with_store(store::ObjectStore& files, const Piece& pi
         for (const Piece& other : pieces) {
             if (!overlaps(other)) continue;
             if (piece.encrypted) return Comparison{.may_mix = true};
-            const auto theirs = records_in(store, other);
+            const auto theirs = records_in(store, other, piece);
             if (!theirs && theirs.error().kind != FailureKind::refused)
                 return std::unexpected(theirs.error());
             if (!theirs && snapshot == base) return Comparison{.may_mix = true};
-            const auto own = records_in(files, piece);
+            const auto own = records_in(files, piece, other);
             if (!theirs || !own) continue;
             for (const auto& [revision, records] : *own)
                 if (theirs->contains(revision) && theirs->at(revision) != records)
@@ -160,6 +165,23 @@ Result<Comparison> compare_with_store(store::ObjectStore& files, const Piece& pi
 bool has_file_of(const fs::path& directory, const std::string& snapshot) {
     return std::ranges::any_of(names_in(directory).value_or(std::vector<std::string>()),
                                [&](const auto& name) { return snapshot_before(name) == snapshot; });
+}
+
+std::vector<store::Object> files_in_spool(const fs::path& directory) {
+    const auto files = store::open_store(directory);
+    return files ? (*files)->objects().value_or(std::vector<store::Object>())
+                 : std::vector<store::Object>();
+}
+
+QueuedChain queued_chain(const Manifest& snapshot, const std::vector<Piece>& queued,
+                         const Listed& listed) {
+    const std::vector<Piece> stored = pieces_of(listed.objects, snapshot);
+    const auto is_later = [&](const Manifest& one) {
+        return one.origin.lineage == snapshot.origin.lineage && one.name > snapshot.name;
+    };
+    return {.queued_until = std::ranges::max(queued, {}, &Piece::last).last,
+            .stored_until = stored.empty() ? snapshot.content.revision : stored.back().last,
+            .has_later_snapshot = std::ranges::any_of(listed.snapshots, is_later)};
 }
 
 class StoreWithSpool final : public store::ObjectStore {
@@ -231,13 +253,49 @@ Result<std::unique_ptr<store::ObjectStore>> Spool::open() const {
 
 std::uint64_t Spool::size() const { return allocated_below(pieces_).value_or(0); }
 
+// Each agent asks every second, so this opens no store while the directory is empty.
+std::uint64_t Spool::unsent() const {
+    if (names_in(pieces_).value_or(std::vector<std::string>()).empty()) return 0;
+    std::uint64_t bytes = 0;
+    for (const store::Object& one : files_in_spool(pieces_))
+        if (spooled_piece(one, snapshot_before(one.name))) bytes += one.size;
+    return bytes;
+}
+
 Result<Spool::Sent> Spool::send(store::ObjectStore& to, const std::string& snapshot,
                                 bool compares) const {
+    return send_all_but({}, to, snapshot, compares);
+}
+
+Result<Spool::Sent> Spool::send_beside_writer(store::ObjectStore& to) const {
+    const auto listed = list_snapshots(to);
+    // With a key that may only write, each writer begins with a snapshot of its own.
+    if (!listed && listed.error().kind == FailureKind::refused) return send(to, "");
+    if (!listed) return std::unexpected(listed.error());
+    std::set<std::string> held;
+    for (const auto& [name, pieces] : pieces_among(files_in_spool(pieces_))) {
+        const auto snapshot = std::ranges::find(listed->snapshots, name, &Manifest::name);
+        if (snapshot != listed->snapshots.end() &&
+            !may_send_left_queue(queued_chain(*snapshot, pieces, *listed)))
+            held.insert(name);
+    }
+    Sent sent = QUORATE_TRY(send_all_but(held, to, "", false));
+    for (const std::string& name : held)
+        sent.left.push_back({FailureKind::refused,
+                             "are held back until the backup has stored the same revisions, or a "
+                             "new snapshot",
+                             "changes after " + name});
+    return sent;
+}
+
+Result<Spool::Sent> Spool::send_all_but(const std::set<std::string>& held, store::ObjectStore& to,
+                                        const std::string& snapshot, bool compares) const {
     const auto files = store::open_store(pieces_);
     Pieces all = files ? (*files)->objects().transform(pieces_among).value_or(Pieces()) : Pieces();
     if (!snapshot.empty()) all[snapshot];  // also without pieces
     Sent sent;
     for (const auto& [base, pieces] : all) {
+        if (held.contains(base)) continue;
         const auto there = QUORATE_TRY(has(to, manifest_object(base)));
         if (base == snapshot) sent.lacks_snapshot = !there;
         if (!there) {

@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -34,7 +35,8 @@ class Spool {
 
     // To write pieces to. Unavailable: a limit is reached.
     Result<std::unique_ptr<store::ObjectStore>> open() const;
-    std::uint64_t size() const;  // on the disk, in bytes
+    std::uint64_t size() const;    // on the disk, in bytes
+    std::uint64_t unsent() const;  // the bytes of the files that send() would look at
     std::filesystem::path directory() const { return position_.parent_path(); }
 
     struct Sent {
@@ -56,6 +58,9 @@ class Spool {
     // `compares`.
     Result<Sent> send(store::ObjectStore& to, const std::string& snapshot,
                       bool compares = false) const;
+    // The same while another replica runs the backup. Changes that may_send_left_queue() holds back
+    // stay here, and are named in `left`.
+    Result<Sent> send_beside_writer(store::ObjectStore& to) const;
 
     // `store` as it would read after send(). Changes neither side, so it also works for a store
     // that is read-only, or only a copy of the one that these pieces wait for.
@@ -68,6 +73,10 @@ class Spool {
     std::optional<Position> noted_for(const std::string& store) const;
 
   private:
+    // `held`: the snapshots whose changes are left alone.
+    Result<Sent> send_all_but(const std::set<std::string>& held, store::ObjectStore& to,
+                              const std::string& snapshot, bool compares) const;
+
     std::filesystem::path pieces_;
     std::filesystem::path set_aside_;
     std::filesystem::path position_;

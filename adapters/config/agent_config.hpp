@@ -26,6 +26,7 @@ struct BackupSpec {
     std::filesystem::path credentials;  // a directory, for store_variables()
     std::filesystem::path signing_key;
     std::filesystem::path report;  // the program writes its state there, as JSON
+    std::filesystem::path spool;   // the program's queue
     std::filesystem::path etcd;    // for drills; empty: the one in PATH
     // The arguments and variables that do not depend on the settings.
     process::KeptProgram program;

@@ -44,6 +44,14 @@ struct quorate::JsonFields<quorate::agent::LocalCopy> {
     }
 };
 
+template <>
+struct quorate::JsonFields<quorate::agent::LeftQueue> {
+    static void of(auto& field, auto& x) {
+        field("replica", x.replica);
+        field("bytes", x.size);
+    }
+};
+
 namespace quorate::agent {
 namespace {
 
@@ -97,6 +105,8 @@ nlohmann::json backup_json(const BackupReport& report) {
     all.erase("problem");  // the report may come from another pod, and only the agent judges it
     all.erase("advice");
     if (!report.advice.empty()) all["advice"] = report.advice;
+    all.erase("queues");
+    if (!report.queues.empty()) all["queues"] = encoded(report.queues);
     if (report.store.empty()) {
         all["state"] = report.known ? "none" : "unknown";
         return all;
@@ -123,6 +133,7 @@ BackupReport backup_in(const nlohmann::json& json) {
     report.advice = text_field(json, "/advice");
     if (field(json, "/age_us").is_number()) report.age = Span{number_field(json, "/age_us")};
     report.local = decoded<std::vector<LocalCopy>>(field(json, "/local"));
+    report.queues = decoded<std::vector<LeftQueue>>(field(json, "/queues"));
     return report;
 }
 

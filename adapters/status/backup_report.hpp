@@ -58,6 +58,12 @@ bool is_current(const LocalCopy& copy, const std::vector<LocalCopy>& all);
 // The one to restore from. nullopt: all are empty.
 std::optional<LocalCopy> best_of(const std::vector<LocalCopy>& copies);
 
+// Changes that a replica has read while it ran the backup, and that the store still lacks.
+struct LeftQueue {
+    Ordinal replica = {};  // only in the report of a cluster
+    Bytes size = {};
+};
+
 // Of the remote backup, except for `local`.
 struct BackupReport {
     bool known = false;      // the settings have been read
@@ -72,7 +78,8 @@ struct BackupReport {
     std::optional<Finding> problem = {};
     WrittenSnapshot written = {};
     std::string advice = {};  // BackupSpec::advice, from every agent, also while the backup is off
-    std::vector<LocalCopy> local = {};  // an agent reports its own, and a cluster has those of all
+    std::vector<LocalCopy> local = {};   // an agent reports its own, and a cluster has those of all
+    std::vector<LeftQueue> queues = {};  // likewise
 };
 
 inline bool is_off(const BackupReport& report) { return report.known && report.store.empty(); }

@@ -308,6 +308,10 @@ void add_backup(ClusterStatus& status, const Answers& answers) {
     for (const AgentStatus& answer : answers)
         for (const LocalCopy& copy : answer.backup.local)
             if (copy.replica == answer.self.ordinal) status.backup.local.push_back(copy);
+    status.backup.queues.clear();
+    for (const AgentStatus& answer : answers)
+        for (const LeftQueue& queue : answer.backup.queues)
+            status.backup.queues.push_back({answer.self.ordinal, queue.size});
     // It comes first, because the step to take first comes last, and etcd matters more.
     if (const auto problem = std::exchange(status.backup.problem, std::nullopt))
         status.problems.insert(status.problems.begin(), *problem);

@@ -76,9 +76,9 @@ agent::BackupSpec backup_of_any_pod(const std::filesystem::path& config) {
     backup.credentials = pod_credentials_dir;
     backup.signing_key = std::filesystem::path(kube::pod_pki_dir) / pki::signing_key_file;
     backup.report = std::filesystem::path(kube::pod_run_dir) / "backup.json";
+    backup.spool = pod_spool_dir;
     backup.program.name = "backup";
     backup.program.program = own_program();
-    backup.program.arguments = {"--spool", pod_spool_dir};
     backup.program.environment = whole_environment();
     return backup;
 }

@@ -26,6 +26,7 @@ agent::BackupSpec backup_spec_of(const Layout& layout, Ordinal self,
     backup.credentials = backup_credentials_directory(layout);
     backup.signing_key = layout.pki() / pki::signing_key_file;
     backup.report = layout.log(self) / "backup.json";
+    backup.spool = layout.spool();
     backup.etcd = etcd;
     backup.identity = layout.cluster() / "backup-identity.json";
     backup.read_identity = [layout](const agent::BackupSettings&) {
@@ -34,7 +35,7 @@ agent::BackupSpec backup_spec_of(const Layout& layout, Ordinal self,
     process::KeptProgram& program = backup.program;
     program.name = "backup";
     program.program = own_program();
-    program.arguments = {"--dir", layout.root(), "--spool", layout.spool()};
+    program.arguments = {"--dir", layout.root()};
     program.environment = environment_without_store_variables();
     program.log = layout.log(self) / "backup.log";
     backup.how_to_change = "run `quorate backup enable STORE" + in_dir(layout) + "`";

@@ -466,6 +466,9 @@ std::string render_backup(const agent::ClusterStatus& status) {
         text += is(BackupHealth::failing) ? "; failing" : "; " + trouble;
     if (is(BackupHealth::behind)) text += "; behind";
     if (!progress.warning.empty()) text += "\nbackup: " + progress.warning;
+    for (const agent::LeftQueue& queue : backup.queues)
+        text += "\n  " + with_names(named({queue.replica})) + " still has " +
+                render_size(queue.size.value) + " of changes to send";
     if (!backup.signing_key.empty())
         text += "\nbackups are signed with the key " + backup.signing_key;
     return text + "\n";

@@ -1,20 +1,24 @@
 // The verbs below `backup` that only Quorate itself runs: `run` and `serve` in the pod that holds a
-// backup on a claim of its own, `read` beside each agent, and `accept-loss` in a pod that reaches
-// the store.
+// backup on a claim of its own, `read` and `send` beside each agent, and `accept-loss` in a pod
+// that reaches the store.
 #include <unistd.h>
 #include <csignal>
 #include <iostream>
+#include <thread>
 #include "adapters/agent/backup.hpp"
 #include "adapters/backup/read_back.hpp"
 #include "adapters/backup/snapshot.hpp"
+#include "adapters/backup/spool.hpp"
 #include "adapters/base/address.hpp"
 #include "adapters/base/files.hpp"
+#include "adapters/base/wording.hpp"
 #include "adapters/http/server.hpp"
 #include "adapters/machine/file_lock.hpp"
 #include "adapters/object_store/remote.hpp"
 #include "adapters/places/pod/backup.hpp"
 #include "adapters/process/init.hpp"
 #include "adapters/seed/restore_source.hpp"
+#include "core/rules/backup/queue.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/places/pod.hpp"
@@ -96,6 +100,37 @@ Result<void> serve_backup_store(const std::string& url) {
     return {};
 }
 
+Result<backup::Spool::Sent> send_queue_once(const std::string& url, const backup::Spool& spool) {
+    const auto lock = QUORATE_TRY(machine::FileLock::attempt(spool.directory()));
+    const auto opened = QUORATE_TRY(store::open_store(url));
+    return spool.send_beside_writer(*opened);
+}
+
+// Returns when the queue is empty. A signal may end it at any moment, since a file is deleted only
+// after the store has it.
+Result<void> send_left_queue(const std::string& url, const std::filesystem::path& directory) {
+    const backup::Spool spool(directory);
+    std::string warned_of;
+    bool store_has_answered = false;
+    std::uint32_t attempts = 0;
+    while (true) {
+        const auto sent = send_queue_once(url, spool);
+        if (sent && sent->size > 0)
+            std::cout << "sent " << render_size(sent->size) << " of queued changes to " << url
+                      << std::endl;
+        const std::string trouble = !sent                ? text_of(sent.error())
+                                    : sent->left.empty() ? ""
+                                                         : text_of(sent->left.back());
+        if (std::exchange(warned_of, trouble) != trouble && !trouble.empty()) warn(trouble);
+        if (spool.unsent() == 0) return {};
+        // When the store returns, the writer's next snapshot is only seconds away.
+        if (sent && !std::exchange(store_has_answered, true)) attempts = 0;
+        store_has_answered = sent.has_value();
+        const Span pause = pause_of_left_queue(++attempts, store_has_answered);
+        std::this_thread::sleep_for(std::chrono::microseconds(pause.us));  // no event announces it
+    }
+}
+
 }  // namespace
 
 void add_internal_backup_verbs(const Verb& backup) {
@@ -104,6 +139,7 @@ void add_internal_backup_verbs(const Verb& backup) {
         std::string store;
         std::string request;
         std::string snapshot;
+        std::string spool;
     };
     auto arguments = std::make_shared<Arguments>();
     const Verb run =
@@ -124,6 +160,11 @@ void add_internal_backup_verbs(const Verb& backup) {
         .required();
     accept.runs(
         [arguments] { return accept_loss_of_snapshot(arguments->store, arguments->snapshot); });
+    const Verb send = backup.add_verb(
+        "send", "sends the queue of a replica that no longer runs the backup; used by agents");
+    send.add_option("store", arguments->store, "a store that this process can reach").required();
+    send.add_option("--spool", arguments->spool, "directory of the queue").required();
+    send.runs([arguments] { return send_left_queue(arguments->store, arguments->spool); });
     const Verb read =
         backup.add_verb("read", "reads and verifies the newest state in a store; used by agents");
     read.add_option("store", arguments->store, "a store that this process can reach").required();
