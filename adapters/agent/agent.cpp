@@ -30,6 +30,7 @@
 #include "adapters/log/log.hpp"
 #include "adapters/machine/file_lock.hpp"
 #include "adapters/process/open_files.hpp"
+#include "adapters/status/second_store.hpp"
 #include "core/facts/doubts.hpp"
 #include "core/facts/evidence.hpp"
 #include "core/facts/history.hpp"
@@ -89,6 +90,20 @@ struct Probing {
     Prober prober;
 };
 
+// The same program with another store. Its files are read on a thread of its own, so that a volume
+// that hangs still takes only one of the threads for commands.
+struct SecondBackup {
+    SecondBackup(Loop& loop, const BackupSpec& spec, const Backup::LogLine& log_line)
+        : tasks(loop, 1),
+          backup(loop, tasks, spec, [log_line](log::Level level, const std::string& line) {
+              log_line(level, "second " + line);
+          }) {}
+    ~SecondBackup() { tasks.stop(); }
+
+    Tasks tasks;
+    Backup backup;
+};
+
 // Wires the parts of one agent to each other. They are listed in the order of their construction,
 // and destroyed in reverse order.
 class Agent {
@@ -125,6 +140,7 @@ class Agent {
         if (config_.backup) {
             backup_.emplace(loop_, tasks_, *config_.backup, logger());
             local_backup_.emplace(loop_, config_, quota_of(settings_), logger());
+            if (config_.second_backup) second_.emplace(loop_, *config_.second_backup, logger());
         }
         // An etcd that does not share its port could not start beside the proxy.
         if (config_.network.loopback_proxy && config_.etcd_version >= Version{3, 5, 0} &&
@@ -145,6 +161,7 @@ class Agent {
         tick();
         health_.start();
         if (backup_) backup_->refresh();
+        if (second_) second_->backup.refresh();
         start_peer_exchange();
         outbox_.former_data().look();
         loop_.run();
@@ -155,6 +172,7 @@ class Agent {
         tasks_.stop();
         control_plane_.kill();
         backup_.reset();
+        second_.reset();
         local_backup_.reset();
         outbox_.abandon_etcd();
         return ended_;
@@ -211,6 +229,7 @@ class Agent {
                 warner(),
                 [this](bool wanted) {
                     if (backup_) backup_->run(wanted);
+                    if (second_) second_->backup.run(wanted);
                     if (local_backup_) local_backup_->run(wanted);
                 },
                 // The core asks only an agent that has one (Settings::backs_up).
@@ -249,8 +268,8 @@ class Agent {
     void follow_state() {
         const State& state = inbox_.state();
         health_.follow(state);
-        claim_checks_.follow(
-            {state, probing_.prober.latest(), outbox_.etcd_pid(), backup_ ? &*backup_ : nullptr});
+        claim_checks_.follow({state, probing_.prober.latest(), outbox_.etcd_pid(),
+                              backup_ ? &*backup_ : nullptr, second_ ? &second_->backup : nullptr});
         db_reader_.follow(health_.own_status());
         if (local_backup_) local_backup_->follow(state, health_.own_status());
         control_plane_.follow(state, health_.own_status());
@@ -275,8 +294,13 @@ class Agent {
     void tick() {
         tick_timer_.set(seconds(1), [this] {
             if (backup_) {
-                backup_->follow_readings(claim_checks_.evidence());
+                const ReplicaEvidence evidence = claim_checks_.evidence();
+                backup_->follow_readings(evidence);
                 backup_->refresh();
+                if (second_) {
+                    second_->backup.follow_readings(of_second_store(evidence));
+                    second_->backup.refresh();
+                }
                 local_backup_->refresh();
             }
             outbox_.exit_for_other_release();
@@ -296,14 +320,18 @@ class Agent {
 
     std::optional<Revision> read_by_backups() const {
         if (!backup_) return std::nullopt;
-        const auto remote = backup_->read_up_to();
-        const auto local = local_backup_->read_up_to();
-        return remote && local ? std::min(remote, local) : std::max(remote, local);
+        const auto lower = [](std::optional<Revision> one, std::optional<Revision> other) {
+            return one && other ? std::min(one, other) : std::max(one, other);
+        };
+        const auto read = lower(backup_->read_up_to(), local_backup_->read_up_to());
+        const bool has_second = second_ && second_->backup.is_enabled();
+        return has_second ? lower(read, second_->backup.read_up_to()) : read;
     }
 
     StatusExtras status_extras() const {
         BackupReport backup = backup_ ? backup_->report() : BackupReport();
         if (local_backup_) backup.local = {local_backup_->report()};
+        if (second_) add_second(backup, second_->backup.report());
         std::vector<Finding> problems = health_.problems(inbox_.state());
         if (auto unread = feed_.problem()) problems.push_back(std::move(*unread));
         if (auto failing = is_off(backup) ? local_backup_->problem() : std::nullopt)
@@ -403,6 +431,7 @@ class Agent {
     ControlPlane control_plane_;
     std::optional<Backup> backup_;
     std::optional<LocalBackup> local_backup_;  // whenever there is `backup_`
+    std::optional<SecondBackup> second_;
     std::optional<LoopbackProxy> proxy_;
     std::uint64_t ticks_ = 0;
     bool leaves_ = false;

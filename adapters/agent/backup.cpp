@@ -195,7 +195,7 @@ void Backup::take(const Request& request, const Reading& reading) {
     settings_trouble_.clear();
     if (!settings)
         settings_trouble_ = where_and_what(settings.error());
-    else if (!*settings && settings_ && settings_->enabled)
+    else if (!*settings && settings_ && settings_->enabled && !spec_.is_off_without_file)
         settings_trouble_ = spec_.settings.string() + ": is missing";
     else if (const auto read = settings->value_or(BackupSettings()); read != settings_) {
         if (settings_)

@@ -155,7 +155,7 @@ void Reporter::tick(Instant now) {
     const StatusExtras known = hooks_.extras();
     auto findings = findings_of(diagnosis_of(hooks_.state(), known.latest));
     findings.insert(findings.end(), known.problems.begin(), known.problems.end());
-    if (known.backup.problem) findings.emplace_back(*known.backup.problem).topic = Topic::backup;
+    std::ranges::move(problems_of(known.backup), std::back_inserter(findings));
     const auto fails = [](const CheckResult& one) { return one.truth == Truth::fails; };
     const ReplicaEvidence evidence = hooks_.checks().evidence();
     if (std::ranges::any_of(evidence.results, fails))
@@ -190,7 +190,7 @@ http::Page Reporter::page(std::string_view path) {
         metrics_.peers_silent(clock::since_boot() - peer_reported_at_);
         metrics_.backup_is({.enabled = !now.backup.store.empty(),
                             .continuous = !now.backup.store.empty() && now.backup.continuous,
-                            .has_problem = now.backup.problem.has_value(),
+                            .has_problem = !problems_of(now.backup).empty(),
                             .next_snapshot = now.backup.progress.next_snapshot});
         return {200, metrics_.text() + backup_metrics(now.backup), "text/plain; version=0.0.4"};
     }

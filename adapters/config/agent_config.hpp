@@ -41,6 +41,8 @@ struct BackupSpec {
     std::function<Result<std::string>(const BackupSettings&)> read_identity = {};
     std::filesystem::path identity = {};  // the file in which the program gets it
     bool is_backup_pod = false;  // this process runs in the pod that BackupSettings::pod names
+    // The settings' file exists only while the backup is on. Otherwise its loss is a fault.
+    bool is_off_without_file = false;
     // For the next step of a problem: how a person changes the settings, and a command that shows
     // the details.
     std::string how_to_change = {};
@@ -99,7 +101,8 @@ struct AgentConfig {
     GenerationSpec generation;
     std::optional<process::KeptProgram> control_plane;
     std::optional<BackupSpec> backup;
-    bool local_backup = true;  // Choices::local_backup; it needs `backup`
+    std::optional<BackupSpec> second_backup;  // it needs `backup`
+    bool local_backup = true;                 // Choices::local_backup; it needs `backup`
     RestoreSpec restore;
     std::optional<CertificatesSpec> certificates;  // none: another program manages them
 };

@@ -37,6 +37,15 @@ bool is_encrypted(const BackupSettings& settings) {
     return !settings.encrypt_to.empty() && settings.encrypt_to.front() != "none";
 }
 
+bool is_same_store(std::string_view one, std::string_view other) {
+    const auto plain = [](std::string_view store) {
+        constexpr std::string_view scheme = "file://";
+        if (store.starts_with(scheme)) store.remove_prefix(scheme.size());
+        return std::filesystem::path(std::string(store) + "/").lexically_normal();
+    };
+    return !one.empty() && plain(one) == plain(other);
+}
+
 BackupSettings settings_for_store(const BackupSettings& own, const std::string& store) {
     if (store.empty() || store == own.store) return own;
     if (!is_encrypted(own)) return {.store = store};
@@ -67,6 +76,7 @@ Result<Variables> read_credentials(const std::filesystem::path& directory) {
     Variables found;
     for (const std::string& name : names) {
         if (name.ends_with(".tmp")) continue;  // replace_file is writing it
+        if (std::error_code error; std::filesystem::is_directory(directory / name, error)) continue;
         const auto text = QUORATE_TRY(read_file(directory / name));
         if (text) found[name] = *text;
     }

@@ -4,6 +4,7 @@
 // file for each variable.
 #pragma once
 
+#include <cstdint>
 #include <filesystem>
 #include <map>
 #include <optional>
@@ -16,6 +17,10 @@
 namespace quorate::agent {
 
 using Variables = std::map<std::string, std::string>;  // of the environment, by name
+
+// A cluster may have two backups. Each has its own file of settings, credentials, queue and
+// program, so a release that knows only the first one reads and changes nothing of the second.
+enum class BackupSlot : std::uint8_t { first, second };
 
 struct BackupSettings {
     bool enabled = false;  // the other fields are kept while it is off
@@ -44,6 +49,9 @@ struct BackupSettings {
 
 bool is_encrypted(const BackupSettings& settings);
 
+// Whether two names mean one store, as file:///backup and /backup/ do.
+bool is_same_store(std::string_view one, std::string_view other);
+
 // For a snapshot of the same cluster in `store`. Another store gets only the cluster's keys, and
 // its choice about the identity: the consent to plain text was given for one store.
 BackupSettings settings_for_store(const BackupSettings& own, const std::string& store);
@@ -54,7 +62,8 @@ std::string settings_text(const BackupSettings& settings);
 // nullopt: there is no such file.
 Result<std::optional<BackupSettings>> read_backup_settings(const std::filesystem::path& file);
 
-// The variables in a directory of credentials; none if the directory is missing.
+// The variables in a directory of credentials; none if the directory is missing. A directory
+// inside it is skipped.
 Result<Variables> read_credentials(const std::filesystem::path& directory);
 // Makes the directory hold exactly these, with mode 0600. Unchanged files are not written.
 Result<void> write_credentials(const std::filesystem::path& directory, const Variables& wanted);

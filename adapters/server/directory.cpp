@@ -55,7 +55,9 @@ Result<void> erase_secrets_in(const machine::Layout& layout) {
     for (const std::filesystem::path& path :
          {layout.acceptor(), layout.token(), layout.server_key(), before_conversion,
           kubeadm::settings_file(layout), migration::MigrationFiles(layout.cluster()).request(),
-          backup_credentials_directory(layout), layout.root() / "clients", layout.pki()}) {
+          backup_credentials_directory(layout),
+          backup_credentials_directory(layout, agent::BackupSlot::second),
+          layout.root() / "clients", layout.pki()}) {
         QUORATE_TRY(remove_tree(path.string() + ".tmp"));  // of an interrupted replace_file()
         QUORATE_TRY(remove_tree(path));
     }

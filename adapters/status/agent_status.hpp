@@ -185,6 +185,7 @@ struct ReplicaEvidence {
     std::vector<CheckResult> results = {};
     std::string node = {};  // in Kubernetes; empty: not known
     std::optional<BackupEvidence> backup = {};
+    std::optional<BackupEvidence> second_backup = {};
 };
 
 struct AgentStatus {

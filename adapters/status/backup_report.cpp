@@ -67,7 +67,50 @@ nlohmann::json object_in_report(const std::string& text) {
     return json.is_object() ? json : nlohmann::json::object();
 }
 
+BackupReport one_store_in(const nlohmann::json& json) {
+    BackupReport report{.known = text_field(json, "/state", "unknown") != "unknown",
+                        .store = text_field(json, "/store"),
+                        .continuous = field(json, "/continuous") != false,
+                        .encrypted = field(json, "/encrypted") == true,
+                        .signing_key = text_field(json, "/signing_key"),
+                        .running = field(json, "/running") == true,
+                        .progress = parse_backup_progress(
+                            json.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace)),
+                        .health = decoded<BackupHealth>(field(json, "/state"))};
+    report.advice = text_field(json, "/advice");
+    if (field(json, "/age_us").is_number()) report.age = Span{number_field(json, "/age_us")};
+    report.local = decoded<std::vector<LocalCopy>>(field(json, "/local"));
+    report.queues = decoded<std::vector<LeftQueue>>(field(json, "/queues"));
+    return report;
+}
+
+// The usual words say that new writes exist only on the volumes.
+void name_other_store(BackupReport& report, const BackupReport& other) {
+    if (!report.problem || other.store.empty() ||
+        (report.health != BackupHealth::failing && report.health != BackupHealth::behind))
+        return;
+    if (other.continuous && other.health == BackupHealth::current && other.progress.trouble.empty())
+        report.problem->doing = "keeps trying; the backup to " + other.store + " goes on";
+    else if (!other.problem)
+        report.problem->doing = "keeps trying";
+}
+
 }  // namespace
+
+void add_second(BackupReport& first, BackupReport second) {
+    if (second.store.empty() && !second.problem) return;
+    name_other_store(first, second);
+    name_other_store(second, first);
+    first.second = {std::move(second)};
+}
+
+std::vector<Finding> problems_of(const BackupReport& report) {
+    std::vector<Finding> all;
+    for (const BackupReport& second : report.second)
+        all = problems_of(second);
+    if (report.problem) all.emplace_back(*report.problem).topic = Topic::backup;
+    return all;
+}
 
 bool is_current(const LocalCopy& copy, const std::vector<LocalCopy>& all) {
     return is_current(LocalExtent{copy.since, copy.until}, extents_of(all));
@@ -105,6 +148,9 @@ nlohmann::json backup_json(const BackupReport& report) {
     all.erase("problem");  // the report may come from another pod, and only the agent judges it
     all.erase("advice");
     if (!report.advice.empty()) all["advice"] = report.advice;
+    all.erase("second");
+    for (const BackupReport& second : report.second)
+        (all["second"] = backup_json(second)).erase("local");
     all.erase("queues");
     if (!report.queues.empty()) all["queues"] = encoded(report.queues);
     if (report.store.empty()) {
@@ -121,19 +167,8 @@ nlohmann::json backup_json(const BackupReport& report) {
 }
 
 BackupReport backup_in(const nlohmann::json& json) {
-    BackupReport report{.known = text_field(json, "/state", "unknown") != "unknown",
-                        .store = text_field(json, "/store"),
-                        .continuous = field(json, "/continuous") != false,
-                        .encrypted = field(json, "/encrypted") == true,
-                        .signing_key = text_field(json, "/signing_key"),
-                        .running = field(json, "/running") == true,
-                        .progress = parse_backup_progress(
-                            json.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace)),
-                        .health = decoded<BackupHealth>(field(json, "/state"))};
-    report.advice = text_field(json, "/advice");
-    if (field(json, "/age_us").is_number()) report.age = Span{number_field(json, "/age_us")};
-    report.local = decoded<std::vector<LocalCopy>>(field(json, "/local"));
-    report.queues = decoded<std::vector<LeftQueue>>(field(json, "/queues"));
+    BackupReport report = one_store_in(json);
+    if (field(json, "/second").is_object()) report.second = {one_store_in(field(json, "/second"))};
     return report;
 }
 

@@ -80,9 +80,15 @@ struct BackupReport {
     std::string advice = {};  // BackupSpec::advice, from every agent, also while the backup is off
     std::vector<LocalCopy> local = {};   // an agent reports its own, and a cluster has those of all
     std::vector<LeftQueue> queues = {};  // likewise
+    std::vector<BackupReport> second = {};  // the report of the second store; empty: there is none
 };
 
 inline bool is_off(const BackupReport& report) { return report.known && report.store.empty(); }
+
+// Adds an agent's report of the second store to that of the first, unless that backup is off.
+void add_second(BackupReport& first, BackupReport second);
+// Of both stores.
+std::vector<Finding> problems_of(const BackupReport& report);
 
 // Without `problem` and `written`, and back. docs/reference/status.md lists the fields.
 nlohmann::json backup_json(const BackupReport& report);

@@ -6,6 +6,7 @@
 
 #include "adapters/status/causes.hpp"
 #include "adapters/status/losses.hpp"
+#include "adapters/status/second_store.hpp"
 #include "adapters/status/tolerance.hpp"
 #include "core/rules/etcd_versions.hpp"
 
@@ -129,8 +130,8 @@ CheckResult check_nodes(const ClusterStatus& status, const std::vector<CheckResu
     return result;
 }
 
-CheckResult check_backup_runs(const BackupReport& backup) {
-    CheckResult result{Check::backup_runs};
+CheckResult check_backup_runs(const BackupReport& backup, Check check = Check::backup_runs) {
+    CheckResult result{check};
     if (!backup.known) {
         result.what = "no agent has read the backup's settings";
     } else if (!backup.running) {
@@ -191,10 +192,11 @@ void doubt_replica_that_is_behind(std::vector<CheckResult>& results, const Clust
 }
 
 // An agent knows only what it reads. The writer's report shows what it should have read.
-void compare_with_writer(std::vector<CheckResult>& results, const ClusterStatus& status) {
+void compare_with_writer(std::vector<CheckResult>& results, const ClusterStatus& status,
+                         Check reading = Check::backup_read) {
     const BackupReport& backup = status.backup;
     for (CheckResult& result : results) {
-        if (result.check != Check::backup_read) continue;
+        if (result.check != reading) continue;
         const auto& read = status.evidence.at(*result.replica).backup;
         // The first attempt of a reading has failed, and the second one has not ended.
         if (result.truth == Truth::holds && (!read || read->state.snapshot.empty())) {
@@ -327,6 +329,8 @@ void add_claims(ClusterStatus& status, const std::vector<CheckResult>& outside) 
                      .sees_outside = !outside.empty(),
                      .has_backup = !is_off(status.backup),
                      .backup_writer = status.backup_replica,
+                     .has_second_store = !status.backup.second.empty(),
+                     .second_writer = status.second_backup_replica,
                      .results = outside};
     for (const MemberReport& member : status.members)
         if (votes_and_serves(member)) facts.serving.push_back(member.ordinal);
@@ -350,6 +354,12 @@ void add_claims(ClusterStatus& status, const std::vector<CheckResult>& outside) 
     facts.results.push_back(check_nodes(status, facts.results));
     facts.results.push_back(check_voters(status));
     facts.results.push_back(check_backup_runs(status.backup));
+    if (facts.has_second_store) {
+        const ClusterStatus second = of_second_store(status);
+        compare_with_writer(facts.results, second, Check::second_backup_read);
+        facts.results.push_back(check_backup_runs(second.backup, Check::second_backup_runs));
+        status.second_restorable_age = restorable_age(second);
+    }
     status.claims = judge_claims(facts);
     if (is_off(status.backup)) name_failed_local_backups(status.claims, status.backup.local);
     status.restorable_age = restorable_age(status);
@@ -369,6 +379,7 @@ std::vector<ClaimVerdict> own_claims(const AgentStatus& own) {
     const Ordinal self = own.self.ordinal;
     ClaimFacts facts{.in_pods = !own.view.home.empty(),
                      .has_backup = !is_off(own.backup),
+                     .has_second_store = !own.backup.second.empty(),
                      .results = own.evidence.results,
                      .only = self};
     // Of the other replicas only their number matters.
@@ -387,14 +398,19 @@ std::vector<ClaimVerdict> claims_seen_by(const AgentStatus& own) {
     doubt_replacements(results, {.members = own.view.members, .operation = own.view.operation});
     doubt_replica_that_is_behind(results,
                                  {.members = own.view.members, .operation = own.view.operation});
-    const auto read = std::ranges::find(results, Check::backup_read, &CheckResult::check);
     // One agent judges only the checks of each replica, so this result takes the place of one.
-    if (const CheckResult runs = check_backup_runs(own.backup);
-        own.self.leader && runs.truth != Truth::holds && read != results.end() &&
-        read->truth != Truth::fails) {
-        read->truth = runs.truth;
-        read->what = runs.what;
-    }
+    const auto add_writer = [&](const BackupReport& backup, Check reading) {
+        const auto read = std::ranges::find(results, reading, &CheckResult::check);
+        if (const CheckResult runs = check_backup_runs(backup);
+            own.self.leader && runs.truth != Truth::holds && read != results.end() &&
+            read->truth != Truth::fails) {
+            read->truth = runs.truth;
+            read->what = runs.what;
+        }
+    };
+    add_writer(own.backup, Check::backup_read);
+    for (const BackupReport& second : own.backup.second)
+        add_writer(second, Check::second_backup_read);
     return own_claims(seen);
 }
 

@@ -87,11 +87,13 @@ ReplicaSummary summary_of(const AgentStatus& own, const std::string& release) {
     const auto claims = claims_seen_by(own);
     const Truth restorable =
         std::ranges::find(claims, HealthClaim::restorable, &ClaimVerdict::claim)->truth;
-    if (own.backup.problem || restorable == Truth::fails)
+    const Truth second =
+        std::ranges::find(claims, HealthClaim::second_store, &ClaimVerdict::claim)->truth;
+    if (!problems_of(own.backup).empty() || restorable == Truth::fails || second == Truth::fails)
         summary.backup = BackupState::failing;
     else if (is_off(own.backup))
         summary.backup = BackupState::off;
-    else if (restorable == Truth::holds && own.self.ready)
+    else if (restorable == Truth::holds && second != Truth::unknown && own.self.ready)
         summary.backup = BackupState::ok;
     return summary;
 }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "adapters/base/wording.hpp"
+#include "adapters/status/second_store.hpp"
 #include "core/model/lost_writes.hpp"
 
 namespace quorate::agent {
@@ -24,7 +25,10 @@ std::optional<LostWrites> lost_writes_in(const BackupReport& backup,
     const auto read = std::ranges::find(evidence.results, Check::backup_read, &CheckResult::check);
     if (read == evidence.results.end() || read->truth == Truth::not_made || !evidence.backup ||
         evidence.backup->state.left_snapshot.empty())
-        return std::nullopt;
+        // Both stores have the same lost writes, so those in the second are named after the others.
+        return backup.second.empty()
+                   ? std::nullopt
+                   : lost_writes_in(backup.second.front(), of_second_store(evidence));
     const VerifiedBackup& state = evidence.backup->state;
     return LostWrites{state.left_snapshot, std::nullopt,        backup.store,
                       read->since,         state.left_revision, backup.encrypted};

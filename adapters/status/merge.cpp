@@ -294,27 +294,48 @@ std::optional<LastDecision> last_decision(const Answers& answers) {
     return last;
 }
 
+struct StoreAnswer {
+    const MemberReport* agent;
+    const BackupReport* report;
+};
+
 // Takes the report of the agent that runs the backup. While none does, any knows the settings.
-void add_backup(ClusterStatus& status, const Answers& answers) {
-    for (const AgentStatus& answer : answers) {
-        const BackupReport& own = answer.backup;
+BackupReport merge_store(const std::vector<StoreAnswer>& answers, std::optional<Ordinal>& writer) {
+    BackupReport merged;
+    std::vector<LeftQueue> queues;
+    for (const auto& [self, own] : answers) {
+        for (const LeftQueue& queue : own->queues)
+            queues.push_back({self->ordinal, queue.size});
         // An agent that has lost its quorum may still believe that its member leads.
-        const bool is_better = !status.backup_replica || (own.running && answer.self.ready);
-        if (!is_better || !(own.running || own.problem || !status.backup.known)) continue;
-        status.backup = own;
-        status.backup_replica = own.running ? std::optional(answer.self.ordinal) : std::nullopt;
+        const bool is_better = !writer || (own->running && self->ready);
+        if (!is_better || !(own->running || own->problem || !merged.known)) continue;
+        merged = *own;
+        writer = own->running ? std::optional(self->ordinal) : std::nullopt;
     }
-    status.backup.local.clear();
+    merged.queues = std::move(queues);
+    return merged;
+}
+
+void add_backup(ClusterStatus& status, const Answers& answers) {
+    std::vector<StoreAnswer> of_first, of_second;
+    for (const AgentStatus& answer : answers) {
+        of_first.push_back({&answer.self, &answer.backup});
+        for (const BackupReport& second : answer.backup.second)
+            of_second.push_back({&answer.self, &second});
+    }
+    BackupReport& backup = status.backup = merge_store(of_first, status.backup_replica);
+    backup.second.clear();
+    if (!of_second.empty()) backup.second = {merge_store(of_second, status.second_backup_replica)};
+    backup.local.clear();
     for (const AgentStatus& answer : answers)
         for (const LocalCopy& copy : answer.backup.local)
-            if (copy.replica == answer.self.ordinal) status.backup.local.push_back(copy);
-    status.backup.queues.clear();
-    for (const AgentStatus& answer : answers)
-        for (const LeftQueue& queue : answer.backup.queues)
-            status.backup.queues.push_back({answer.self.ordinal, queue.size});
-    // It comes first, because the step to take first comes last, and etcd matters more.
-    if (const auto problem = std::exchange(status.backup.problem, std::nullopt))
-        status.problems.insert(status.problems.begin(), *problem);
+            if (copy.replica == answer.self.ordinal) backup.local.push_back(copy);
+    // They come first, because the step to take first comes last, and etcd matters more.
+    const std::vector<Finding> problems = problems_of(backup);
+    status.problems.insert(status.problems.begin(), problems.begin(), problems.end());
+    backup.problem.reset();
+    for (BackupReport& second : backup.second)
+        second.problem.reset();
 }
 
 // A replica reports this wait like the short one before a cluster forms.
@@ -333,12 +354,13 @@ void name_failed_beginning(ClusterStatus& status) {
 // The core can only say that some snapshot would help. An agent's report names the backup. Content
 // that differs needs a snapshot of a certain member instead.
 void name_backup(ClusterStatus& status) {
-    const BackupReport& backup = status.backup;
+    const bool has_only_second = status.backup.store.empty() && !status.backup.second.empty();
+    const BackupReport& backup = has_only_second ? status.backup.second.front() : status.backup;
     if (status.parked && status.parked->cause == ParkedBy::content) return;
     if (backup.store.empty()) {
         // Each server has the local backup in another directory, which the command finds by itself.
         for (NextStep* step :
-             best_of(backup.local) ? next_steps_in(status) : std::vector<NextStep*>())
+             best_of(status.backup.local) ? next_steps_in(status) : std::vector<NextStep*>())
             if (step->is(ActionKind::plan_restore) || step->is(ActionKind::begin_from_snapshot)) {
                 step->action->kind = ActionKind::plan_restore;
                 step->action->arguments = {""};

@@ -45,6 +45,10 @@ struct ClusterStatus {
     // add_claims() sets these two.
     std::vector<ClaimVerdict> claims = {};
     std::optional<Span> restorable_age = {};  // of the newest state that a replica has read back
+
+    // As `backup_replica` and `restorable_age`, for the second store.
+    std::optional<Ordinal> second_backup_replica = {};
+    std::optional<Span> second_restorable_age = {};
 };
 
 // None if their number is unknown.

@@ -265,6 +265,8 @@ std::optional<AgentStatus> status_of(const State& state, const StatusExtras& ext
     AgentStatus status{own_report(state, extras), extras.backup, view_of(state, extras),
                        extras.evidence};
     if (status.backup.problem) status.backup.problem->topic = Topic::backup;
+    for (BackupReport& second : status.backup.second)
+        if (second.problem) second.problem->topic = Topic::backup;
     return status;
 }
 

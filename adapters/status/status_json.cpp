@@ -353,6 +353,7 @@ struct JsonFields<agent::ReplicaEvidence> {
         field("checks", x.results);
         field("node", x.node);
         field("backup", x.backup);
+        field("second_backup", x.second_backup);
     }
 };
 
@@ -370,6 +371,10 @@ struct JsonCodec<agent::AgentStatus> {
         nlohmann::json self = encoded(status.self);
         self["backup"] = agent::backup_json(status.backup);
         if (status.backup.problem) self["backup"]["problem"] = encoded(*status.backup.problem);
+        for (const agent::BackupReport& second : status.backup.second) {
+            self["backup"]["second"]["written_snapshot"] = encoded(second.written);
+            if (second.problem) self["backup"]["second"]["problem"] = encoded(*second.problem);
+        }
         return {{"self", std::move(self)},
                 {"view", encoded(status.view)},
                 {"evidence", encoded(status.evidence)},
@@ -382,6 +387,11 @@ struct JsonCodec<agent::AgentStatus> {
         status.backup.problem =
             decoded<std::optional<Finding>>(field(json, "/self/backup/problem"));
         status.backup.written = decoded<WrittenSnapshot>(field(json, "/written_snapshot"));
+        for (agent::BackupReport& second : status.backup.second) {
+            const nlohmann::json& own = field(json, "/self/backup/second");
+            second.problem = decoded<std::optional<Finding>>(field(own, "/problem"));
+            second.written = decoded<WrittenSnapshot>(field(own, "/written_snapshot"));
+        }
         status.evidence = decoded<agent::ReplicaEvidence>(field(json, "/evidence"));
     }
 };
@@ -548,6 +558,13 @@ nlohmann::json json_of(const ClusterStatus& status) {
     backup.erase("running");
     backup["restorable_age_us"] = encoded(status.restorable_age);
     backup["replica"] = encoded(status.backup_replica);
+    if (!status.backup.second.empty()) {
+        nlohmann::json& second = backup["second"];
+        second.erase("running");
+        second.erase("written_snapshot");
+        second["restorable_age_us"] = encoded(status.second_restorable_age);
+        second["replica"] = encoded(status.second_backup_replica);
+    }
     if (is_off(status.backup)) backup["next_step"] = status.backup_step;
     return json;
 }

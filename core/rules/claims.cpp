@@ -16,7 +16,8 @@ constexpr Span store_check_period = minutes(5);
 constexpr std::size_t replicas_for_a_spare = 3;
 
 constexpr std::array all_claims{HealthClaim::one_may_fail, HealthClaim::starts_again,
-                                HealthClaim::heals, HealthClaim::restorable};
+                                HealthClaim::heals, HealthClaim::restorable,
+                                HealthClaim::second_store};
 
 // clang-format off
 constexpr auto rows_of_checks = [] {
@@ -47,12 +48,15 @@ constexpr auto rows_of_checks = [] {
         {record,         heals,        each_replica, false, check_period,       "it reaches the cluster record"},
         {backup_runs,    restorable,   cluster,      false, check_period,       "the backup runs"},
         {backup_read,    restorable,   each_reader,  false, store_check_period, "it can read and verify the backup"},
+        {second_backup_runs, second_store, cluster,     false, check_period,       "the backup to the second store runs"},
+        {second_backup_read, second_store, each_reader, false, store_check_period, "it can read and verify the backup in the second store"},
     });
 }();
 // clang-format on
 
 bool is_made(HealthClaim claim, const ClaimFacts& facts) {
     if (claim == HealthClaim::restorable) return facts.has_backup;
+    if (claim == HealthClaim::second_store) return facts.has_second_store;
     // No replica at all: their number is not known, or the cluster is paused.
     return claim == HealthClaim::starts_again || facts.replicas.empty() ||
            facts.replicas.size() >= replicas_for_a_spare;
@@ -76,8 +80,10 @@ std::vector<CheckResult> needed_by(const CheckRow& row, const ClaimFacts& facts)
                 if (replica != target) need(replica, target);
     } else {
         const bool skips_writer = row.scope == CheckScope::each_reader && facts.replicas.size() > 1;
+        const auto writer =
+            row.claim == HealthClaim::second_store ? facts.second_writer : facts.backup_writer;
         for (const Ordinal replica : facts.replicas)
-            if (!skips_writer || replica != facts.backup_writer) need(replica, {});
+            if (!skips_writer || replica != writer) need(replica, {});
     }
     return needed;
 }
@@ -142,7 +148,8 @@ bool all_hold(const std::vector<ClaimVerdict>& verdicts) {
 }
 
 const char* words_of(HealthClaim claim) {
-    constexpr std::array words{"one may fail", "it starts again", "it heals", "it can be restored"};
+    constexpr std::array words{"one may fail", "it starts again", "it heals", "it can be restored",
+                               "the second store can restore it"};
     return words[static_cast<std::size_t>(claim)];
 }
 

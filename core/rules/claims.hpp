@@ -1,4 +1,4 @@
-// What `healthy` promises: four claims, each a pure function of evidence that has an age. A claim
+// What `healthy` promises: five claims, each a pure function of evidence that has an age. A claim
 // holds only if every check of its rows has passed recently, on every replica that the row names.
 // A result that is missing or old makes it `unknown`. docs/how-it-works/claims.md is the manual.
 //
@@ -17,7 +17,13 @@
 
 namespace quorate {
 
-enum class HealthClaim : std::uint8_t { one_may_fail, starts_again, heals, restorable };
+enum class HealthClaim : std::uint8_t {
+    one_may_fail,
+    starts_again,
+    heals,
+    restorable,
+    second_store
+};
 
 enum class Truth : std::uint8_t {
     unknown,
@@ -50,7 +56,13 @@ enum class Check : std::uint8_t {
     pod_objects,
     admission,
     cordons,
+    second_backup_runs,
+    second_backup_read,
 };
+
+constexpr bool reads_a_store(Check check) {
+    return check == Check::backup_read || check == Check::second_backup_read;
+}
 
 // Whose results a check needs.
 enum class CheckScope : std::uint8_t {
@@ -94,6 +106,8 @@ struct ClaimFacts {
     bool sees_outside = false;  // the checks of CheckScope::outside are needed
     bool has_backup = true;     // false only if the cluster is known to have none
     std::optional<Ordinal> backup_writer = {};
+    bool has_second_store = false;
+    std::optional<Ordinal> second_writer = {};
     std::vector<CheckResult> results = {};
     // Judges only what this replica must contribute, as its agent does for Events and metrics.
     std::optional<Ordinal> only = {};

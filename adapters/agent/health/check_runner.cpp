@@ -138,7 +138,7 @@ std::vector<CheckResult> CheckRunner::results() const {
             continue;
         }
         const Span usual =
-            check == Check::backup_read ? store_patience + entry.took * pauses_per_run : patience;
+            reads_a_store(check) ? store_patience + entry.took * pauses_per_run : patience;
         if (entry.running_since && now >= *entry.running_since + usual &&
             result.age > outlasts_slow_run_for) {
             result.truth = Truth::unknown;

@@ -171,6 +171,7 @@ ClaimChecks::ClaimChecks(const AgentConfig& config, const Place& place, Members&
       programs_(config),
       // A probe begins once in a period, and this agent looks at its answer once in a second.
       backup_reader_(config.policy.probe_period * 2),
+      second_reader_(config.policy.probe_period * 2),
       runner_(config.self) {}
 
 void ClaimChecks::follow(const Situation& now) {
@@ -190,15 +191,18 @@ void ClaimChecks::follow(const Situation& now) {
     } else {
         runner_.start_due_checks();
     }
-    if (serves && now.etcd != 0 && inputs_.backup)
-        backup_reader_.member_serves_at(answer_of(now, config_.self).revision);
+    if (!serves || now.etcd == 0) return;
+    const Revision revision = answer_of(now, config_.self).revision;
+    if (inputs_.backup.access) backup_reader_.member_serves_at(revision);
+    if (inputs_.second_backup.access) second_reader_.member_serves_at(revision);
 }
 
 ClaimChecks::Inputs ClaimChecks::inputs_of(const Situation& now) {
-    Inputs inputs{now.etcd,
-                  now.backup != nullptr && now.backup->is_enabled(),
-                  now.backup != nullptr ? now.backup->access() : nullptr,
-                  {}};
+    const auto of_store = [](const Backup* backup) {
+        return backup == nullptr ? StoreInputs()
+                                 : StoreInputs{backup->is_enabled(), backup->access()};
+    };
+    Inputs inputs{now.etcd, of_store(now.backup), of_store(now.second_backup), {}};
     for (const auto& [replica, one] : now.latest)
         inputs.members.emplace_back(replica, one.answers, one.serves, one.cluster_id, one.version);
     return inputs;
@@ -209,7 +213,12 @@ std::vector<RunnableCheck> ClaimChecks::checks_for(const Situation& now) {
     std::vector<RunnableCheck> checks;
     if (facts.record && now.etcd != 0) {
         add_own_checks(checks, now);
-        add_backup_check(checks, now);
+        if (inputs_.backup.is_enabled)
+            checks.push_back(
+                store_check(Check::backup_read, inputs_.backup, backup_reader_, *facts.record));
+        if (inputs_.second_backup.is_enabled)
+            checks.push_back(store_check(Check::second_backup_read, inputs_.second_backup,
+                                         second_reader_, *facts.record));
     }
     if (facts.record) add_link_checks(checks, now);
     return checks;
@@ -236,7 +245,7 @@ void ClaimChecks::add_own_checks(std::vector<RunnableCheck>& checks, const Situa
         return check_own_certificates(config_, *members_.client(config_.self), cluster);
     });
     for (const PlaceCheck& one : of_place_)
-        if (one.check != Check::backup_read) add(one.check, one.run);
+        if (!reads_a_store(one.check)) add(one.check, one.run);
 }
 
 void ClaimChecks::add_link_checks(std::vector<RunnableCheck>& checks, const Situation& now) {
@@ -278,33 +287,32 @@ void ClaimChecks::add_link_checks(std::vector<RunnableCheck>& checks, const Situ
     }
 }
 
-void ClaimChecks::add_backup_check(std::vector<RunnableCheck>& checks, const Situation& now) {
-    if (!inputs_.has_backup) return;
-    const auto add = [&](std::string subject, auto run) {
-        checks.push_back({Check::backup_read, std::nullopt, std::move(subject), std::move(run)});
+RunnableCheck ClaimChecks::store_check(Check check, const StoreInputs& store, BackupReader& reader,
+                                       const ClusterRecord& record) {
+    const auto made = [&](std::string subject, auto run) {
+        return RunnableCheck{check, std::nullopt, std::move(subject), std::move(run)};
     };
-    const auto of_place = [this] {
-        const auto found = std::ranges::find(of_place_, Check::backup_read, &PlaceCheck::check);
+    const auto of_place = [this, check] {
+        const auto found = std::ranges::find(of_place_, check, &PlaceCheck::check);
         return found == of_place_.end() ? check_does_not_apply() : found->run();
     };
-    const auto& access = inputs_.backup;
+    const auto& access = store.access;
     // A new cluster has no signing key until its leader has made one, so that is no failure.
     if (!access)
-        return add("no access", [=](const std::stop_token&) {
+        return made("no access", [=](const std::stop_token&) {
             const CheckOutcome place = of_place();
             return has_passed(place)
                        ? check_is_unknown("it does not have the keys of the backup yet")
                        : check_is_unknown(place.what, place.next_step);
         });
     if (access->is_of_another_pod)
-        return add("", [=](const std::stop_token&) {
+        return made("", [=](const std::stop_token&) {
             const CheckOutcome place = of_place();
             return has_passed(place) ? check_does_not_apply() : place;
         });
-    const ClusterRecord& record = *now.state.facts.record;
     const BackupReader::Subject subject{*access, record.lineage, record.epoch};
-    add(backup_reader_.follow(subject), [=, this](const std::stop_token& stop) {
-        CheckOutcome outcome = backup_reader_.read(subject, stop);
+    return made(reader.follow(subject), [=, this, &reader](const std::stop_token& stop) {
+        CheckOutcome outcome = reader.read(subject, stop);
         if (has_passed(outcome)) outcome = check_backup_needs(config_, subject.access);
         if (!has_passed(outcome)) return outcome;
         const CheckOutcome place = of_place();
@@ -313,7 +321,8 @@ void ClaimChecks::add_backup_check(std::vector<RunnableCheck>& checks, const Sit
 }
 
 ReplicaEvidence ClaimChecks::evidence() const {
-    ReplicaEvidence evidence{runner_.results(), place_.node(), backup_reader_.evidence()};
+    ReplicaEvidence evidence{runner_.results(), place_.node(), backup_reader_.evidence(),
+                             second_reader_.evidence()};
     const std::lock_guard guard(mutex_);
     evidence.results.insert(evidence.results.end(), of_state_.begin(), of_state_.end());
     return evidence;

@@ -27,6 +27,7 @@ class ClaimChecks {
         const std::map<std::uint32_t, MemberStatus>& latest;  // newest answers, by ordinal
         pid_t etcd = 0;
         const Backup* backup = nullptr;
+        const Backup* second_backup = nullptr;
     };
     // On the thread of the loop, at least every second. Checks run only while the member serves.
     void follow(const Situation& now);
@@ -37,12 +38,17 @@ class ClaimChecks {
     ReplicaEvidence evidence() const;
 
   private:
+    struct StoreInputs {
+        bool is_enabled = false;
+        std::shared_ptr<const Backup::Access> access;  // null also while its Secrets are missing
+        bool operator==(const StoreInputs&) const = default;
+    };
     // With the record and the member list, all that checks_for() reads of a Situation. An idle
     // agent does not make its list of checks anew every second.
     struct Inputs {
         pid_t etcd = 0;
-        bool has_backup = false;
-        std::shared_ptr<const Backup::Access> backup;  // null also while its Secrets are missing
+        StoreInputs backup;
+        StoreInputs second_backup;
         // The replica, whether it answers and serves, its cluster and its release.
         std::vector<std::tuple<std::uint32_t, bool, bool, ClusterId, Version>> members;
         bool operator==(const Inputs&) const = default;
@@ -51,7 +57,8 @@ class ClaimChecks {
     std::vector<RunnableCheck> checks_for(const Situation& now);
     void add_own_checks(std::vector<RunnableCheck>& checks, const Situation& now);
     void add_link_checks(std::vector<RunnableCheck>& checks, const Situation& now);
-    void add_backup_check(std::vector<RunnableCheck>& checks, const Situation& now);
+    RunnableCheck store_check(Check check, const StoreInputs& store, BackupReader& reader,
+                              const ClusterRecord& record);
 
     const AgentConfig& config_;
     const Place& place_;
@@ -62,6 +69,7 @@ class ClaimChecks {
     const std::vector<PlaceCheck> of_place_;
     ProgramsCheck programs_;
     BackupReader backup_reader_;
+    BackupReader second_reader_;
     mutable std::mutex mutex_;
     std::vector<CheckResult> of_state_;  // of checks that need no thread
     CheckRunner runner_;                 // last, because its threads use all of the above

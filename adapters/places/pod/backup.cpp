@@ -24,6 +24,8 @@ namespace {
 
 // Names and paths of the chart (deploy/chart/templates/statefulset.yaml, backup.yaml).
 constexpr const char* pod_credentials_dir = "/run/backup-credentials";  // in memory
+// It shares that volume, and no key of a Secret may begin with two dots.
+constexpr const char* second_credentials_dir = "/run/backup-credentials/..second";
 constexpr const char* backup_pod_client = "quorate-backup";
 // Not on the data volume, where a store that is away would take the room that etcd needs.
 constexpr const char* pod_spool_dir = "/tmp/backup-spool";
@@ -31,13 +33,12 @@ constexpr const char* pod_spool_dir = "/tmp/backup-spool";
 constexpr Span backup_secret_deadline = seconds(2);
 
 Result<void> fetch_credentials(kube::ObjectCache& cache, const kube::Names& names,
-                               const agent::BackupSettings& settings) {
-    if (settings.secret.empty()) return agent::write_credentials(pod_credentials_dir, {});
+                               const agent::BackupSettings& settings, const char* directory) {
+    if (settings.secret.empty()) return agent::write_credentials(directory, {});
     const auto data = kube::read_secret(cache, names, settings.secret, backup_secret_deadline);
-    if (data) return agent::write_credentials(pod_credentials_dir, *data);
+    if (data) return agent::write_credentials(directory, *data);
     // While the API server is away, the last copy stays in use.
-    const bool has_copy =
-        !agent::read_credentials(pod_credentials_dir).value_or(agent::Variables()).empty();
+    const bool has_copy = !agent::read_credentials(directory).value_or(agent::Variables()).empty();
     if (has_copy && data.error().kind != FailureKind::refused) return {};
     return std::unexpected(data.error());
 }
@@ -117,8 +118,9 @@ agent::BackupSpec backup_spec_of(const std::filesystem::path& config,
                                const agent::BackupSettings& settings) -> Result<void> {
         QUORATE_TRY(kube::ensure_backup_key(*api, names, key, kube::MissingKey::leave,
                                             backup_secret_deadline, cache.get()));
-        return settings.pod.empty() ? fetch_credentials(*cache, names, settings)
-                                    : keep_backup_pod_certificate(*api, *cache, names);
+        return settings.pod.empty()
+                   ? fetch_credentials(*cache, names, settings, pod_credentials_dir)
+                   : keep_backup_pod_certificate(*api, *cache, names);
     };
     backup.how_to_change = "update the Secret, or quorate.backup in the Helm values";
     backup.advice = std::bind_front(advice_in_pods,
@@ -137,6 +139,31 @@ agent::BackupSpec backup_spec_of(const std::filesystem::path& config,
                      names.space};
     };
     return backup;
+}
+
+std::filesystem::path second_backup_settings(const std::filesystem::path& config) {
+    return config / "second-backup.json";
+}
+
+agent::BackupSpec second_backup_spec_of(agent::BackupSpec first,
+                                        std::shared_ptr<const kube::Client> client,
+                                        const kube::Names& names) {
+    agent::BackupSpec second = std::move(first);
+    second.settings = second_backup_settings(second.settings.parent_path());
+    second.is_off_without_file = true;
+    second.credentials = second_credentials_dir;
+    second.report.replace_filename("second-backup.json");
+    second.identity.replace_filename("second-backup-identity.json");
+    second.spool /= "second";
+    // With this function set, the program waits for the key.
+    second.create_signing_key = [] { return Result<void>(); };
+    second.fetch_secrets = [cache = std::make_shared<kube::ObjectCache>(std::move(client)),
+                            names](const agent::BackupSettings& settings) {
+        return fetch_credentials(*cache, names, settings, second_credentials_dir);
+    };
+    second.how_to_change = "update the Secret, or quorate.backup.second in the Helm values";
+    second.advice = nullptr;
+    return second;
 }
 
 Result<void> with_begin_variables(const agent::BackupSpec& backup, const Warn& warn,

@@ -26,6 +26,12 @@ agent::BackupSpec backup_spec_of(const std::filesystem::path& config,
                                  std::shared_ptr<const kube::Client> client,
                                  const kube::Names& names, const std::string& pod);
 
+// The same for the second store. The first backup keeps the signing key for both.
+agent::BackupSpec second_backup_spec_of(agent::BackupSpec first,
+                                        std::shared_ptr<const kube::Client> client,
+                                        const kube::Names& names);
+std::filesystem::path second_backup_settings(const std::filesystem::path& config);
+
 // The variables that beginning.hpp lists, from begin-from.json in the ConfigMap. They are not part
 // of the pod's specification, so that a change restarts no pod and reaches a pod that waits for it.
 Result<agent::Variables> begin_variables(const std::filesystem::path& config);

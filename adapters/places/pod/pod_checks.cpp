@@ -73,7 +73,9 @@ CheckOutcome PodChecks::backup_secrets(const std::filesystem::path& settings_fil
         return has_key;
     return needs({"v1", "secrets", pod_.names.space, (*settings)->secret},
                  "the credentials of the backup's store",
-                 {"create it again, or correct quorate.backup.credentials"});
+                 {settings_file.filename() == "backup.json"
+                      ? "create it again, or correct quorate.backup.credentials"
+                      : "create it again, or correct quorate.backup.second.credentials"});
 }
 
 CheckOutcome PodChecks::ca_secret() {

@@ -114,6 +114,7 @@ Result<std::unique_ptr<agent::Place>> PodPlace::open(const std::filesystem::path
     if (config.control_plane)
         config.control_plane->environment = environment_of(configured, config);
     config.backup = backup_spec_of(file.parent_path(), client, pod.names, pod.name());
+    config.second_backup = second_backup_spec_of(*config.backup, client, pod.names);
     config.certificates = certificates_of(pod, client);
     return std::make_unique<PodPlace>(Spec{client, pod, config, warn,
                                            machine::Seal(config.paths.pki, warn), configured.etcd,
@@ -167,7 +168,7 @@ agent::AgentResult PodPlace::prepare(agent::AgentConfig& config) {
     choose_generation(config, *store_, spec_.client, pod.names, spec_.warn);
     // Only from here on: a client's Secret must not keep etcd from starting.
     keep_client_secrets(spec_.client, pod.names, spec_.config_map, *config.certificates);
-    config.etcd = config.backup->etcd = etcd->path;
+    config.etcd = config.backup->etcd = config.second_backup->etcd = etcd->path;
     config.etcd_version = etcd->version;
     if (config.adopted) {
         use_owners_snapshot_count(config);
@@ -205,7 +206,9 @@ std::vector<PlaceCheck> PodPlace::checks() const {
             {Check::volume_claim, std::bind_front(&PodChecks::volume_claim, checks_)},
             {Check::record, read_record},
             {Check::backup_read, std::bind_front(&PodChecks::backup_secrets, checks_,
-                                                 backup_of_any_pod(spec_.config_map).settings)}};
+                                                 backup_of_any_pod(spec_.config_map).settings)},
+            {Check::second_backup_read, std::bind_front(&PodChecks::backup_secrets, checks_,
+                                                        second_backup_settings(spec_.config_map))}};
 }
 
 std::unique_ptr<StoreWatch> PodPlace::watch(Loop& loop) const {

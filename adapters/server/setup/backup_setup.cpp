@@ -29,6 +29,7 @@ namespace quorate::machine {
 namespace {
 
 using agent::BackupSettings;
+using agent::BackupSlot;
 using agent::is_store_variable;
 using agent::Variables;
 
@@ -231,9 +232,9 @@ std::vector<std::string> public_keys_of(const std::string& private_key) {
 // nullopt: the file is damaged, and the change names no store to begin again with.
 Result<std::optional<BackupPlan>> remembered_backup(const Layout& layout,
                                                     const BackupChange& change, const Warn& warn) {
-    const auto read = agent::read_backup_settings(backup_settings_file(layout));
+    const auto read = agent::read_backup_settings(backup_settings_file(layout, change.slot));
     const auto credentials =
-        QUORATE_TRY(agent::read_credentials(backup_credentials_directory(layout)));
+        QUORATE_TRY(agent::read_credentials(backup_credentials_directory(layout, change.slot)));
     BackupPlan plan{.credentials = credentials};
     if (read && *read) {
         plan.settings = **read;
@@ -250,14 +251,60 @@ Result<std::optional<BackupPlan>> remembered_backup(const Layout& layout,
     return std::optional(plan);
 }
 
-}  // namespace
-
-std::filesystem::path backup_settings_file(const Layout& layout) {
-    return layout.root() / "backup" / "settings.json";
+std::filesystem::path folder_of_backup(const Layout& layout, BackupSlot slot) {
+    return slot == BackupSlot::first ? layout.root() / "backup"
+                                     : layout.root() / "backup" / "second";
 }
 
-std::filesystem::path backup_credentials_directory(const Layout& layout) {
-    return layout.root() / "backup" / "credentials";
+// Settings that cannot be read are a problem of that backup, and of no other.
+BackupSettings readable_settings(const Layout& layout, BackupSlot slot) {
+    return agent::read_backup_settings(backup_settings_file(layout, slot))
+        .value_or(std::nullopt)
+        .value_or(BackupSettings());
+}
+
+// A second store is not less protected than the first, unless a person says so.
+void protect_like_first(const BackupSettings& first, const BackupSettings& second,
+                        BackupChange& change) {
+    const bool is_new_store = !change.store.empty() && absolute_store(change.store) != second.store;
+    if (!is_new_store || is_encrypted(second)) return;
+    if (change.encrypt_to.empty() && is_encrypted(first)) change.encrypt_to = first.encrypt_to;
+    if (!change.with_identity && first.without_identity) change.with_identity = false;
+}
+
+Result<void> check_beside_other_backup(const Layout& layout, const BackupPlan& plan) {
+    const std::string& store = plan.settings.store;
+    if (plan.slot == BackupSlot::second && plan.begins && plan.store_beside.empty())
+        return refused("the cluster has no first backup; leave this option out", "--second");
+    if (!agent::is_same_store(plan.store_beside, store)) return {};
+    return refused(plan.slot == BackupSlot::second
+                       ? "is the store of the first backup; name another one"
+                       : "is the store of the second backup; name another one, or first run: " +
+                             backup_command("disable", BackupSlot::second) + in_dir(layout),
+                   store);
+}
+
+}  // namespace
+
+std::filesystem::path backup_settings_file(const Layout& layout, BackupSlot slot) {
+    return folder_of_backup(layout, slot) / "settings.json";
+}
+
+std::filesystem::path backup_credentials_directory(const Layout& layout, BackupSlot slot) {
+    return folder_of_backup(layout, slot) / "credentials";
+}
+
+std::string backup_command(const std::string& verb, BackupSlot slot) {
+    return "quorate backup " + verb + (slot == BackupSlot::second ? " --second" : "");
+}
+
+std::optional<RememberedBackup> backup_with_store(const Layout& layout, const std::string& place) {
+    std::optional<RememberedBackup> found;
+    for (const BackupSlot slot : {BackupSlot::first, BackupSlot::second})
+        if (BackupSettings settings = readable_settings(layout, slot);
+            !place.empty() && settings.store == place && (!found || settings.enabled))
+            found = RememberedBackup{slot, std::move(settings)};
+    return found;
 }
 
 BackupChange backup_change_of(const agent::Choices& choices) {
@@ -271,13 +318,20 @@ BackupChange backup_change_of(const agent::Choices& choices) {
     return change;
 }
 
-Result<BackupPlan> plan_backup(const Layout& layout, const BackupChange& change, const Warn& warn) {
+Result<BackupPlan> plan_backup(const Layout& layout, const BackupChange& asked, const Warn& warn) {
+    BackupChange change = asked;
     const auto remembered = QUORATE_TRY(remembered_backup(layout, change, warn));
     if (!remembered && change.tolerates_outage) return BackupPlan();
     const BackupPlan before = remembered.value_or(BackupPlan());
     BackupPlan plan = before;
     BackupSettings& settings = plan.settings;
     const bool is_adopted = present(layout.adopted_members());
+    const bool is_second = change.slot == BackupSlot::second;
+    const BackupSettings beside =
+        readable_settings(layout, is_second ? BackupSlot::first : BackupSlot::second);
+    plan.slot = change.slot;
+    if (beside.enabled) plan.store_beside = beside.store;
+    if (is_second) protect_like_first(beside, before.settings, change);
     apply_backup_change(change, is_adopted, settings);
     if (before.settings.store.empty() && !settings.store.empty() && settings.keep.empty() &&
         change.keep.empty())
@@ -296,6 +350,7 @@ Result<BackupPlan> plan_backup(const Layout& layout, const BackupChange& change,
         const bool is_other_store = settings.store != before.settings.store;
         plan.is_other_store = is_other_store;
         plan.begins = is_other_store || !before.settings.enabled;
+        QUORATE_TRY(check_beside_other_backup(layout, plan));
         if (plan.begins && agent::leaves_in_plain_text(settings.store, settings.encrypt_to))
             return refused(agent::would_be_plain + change.how_to_encrypt, settings.store);
         const std::string home = (layout.home() / "").string(), store = settings.store + "/";
@@ -324,8 +379,9 @@ Result<BackupPlan> plan_backup(const Layout& layout, const BackupChange& change,
 
 void save_backup(SharedConfig& config, const BackupPlan& plan) {
     if (!plan.is_changed) return;
-    config.backup = plan.settings;
-    config.credentials = plan.credentials;
+    const bool is_second = plan.slot == BackupSlot::second;
+    (is_second ? config.second_backup : config.backup) = plan.settings;
+    (is_second ? config.second_credentials : config.credentials) = plan.credentials;
 }
 
 bool holds_identity_by_default(const BackupSettings& settings, bool is_adopted) {
@@ -370,8 +426,15 @@ std::string advice_on_backup(const Layout& layout, const BackupSettings& setting
 
 std::string render(const BackupPlan& plan, const Layout& layout) {
     const BackupSettings& settings = plan.settings;
+    const bool is_second = plan.slot == BackupSlot::second;
+    if (!settings.enabled && is_second) return "the cluster has no second backup\n";
+    if (!settings.enabled && !plan.store_beside.empty())
+        return "the first backup is off; the second one, to " + plan.store_beside +
+               ", goes on until: " + backup_command("disable", BackupSlot::second) +
+               in_dir(layout) + "\n";
     if (!settings.enabled) return "the cluster has no backup\n";
     std::string text =
+        (is_second ? "second store: " : "") +
         std::string(settings.continuous ? "continuous backup to " : "scheduled snapshots to ") +
         settings.store + (is_encrypted(settings) ? ", encrypted" : ", not encrypted") +
         (settings.with_identity ? ", with the CA and the settings" : "") +
@@ -380,22 +443,22 @@ std::string render(const BackupPlan& plan, const Layout& layout) {
         (settings.drill.empty() ? "" : "; drills: " + settings.drill) + "\n";
     if (plan.spares_snapshots)
         text +=
-            "the store has snapshots of this cluster already, so none is deleted; to prune it: "
-            "quorate backup enable --keep " +
+            "the store has snapshots of this cluster already, so none is deleted; to prune it: " +
+            backup_command("enable", plan.slot) + " --keep " +
             std::string(backup::default_retention) + in_dir(layout) + "\n";
     if (!plan.credentials.empty())
         text += "the store's credentials are kept in " +
-                backup_credentials_directory(layout).string() + "\n";
+                backup_credentials_directory(layout, plan.slot).string() + "\n";
     return text;
 }
 
 bool has_own_store_identity() { return has_identity(own_store_variables()); }
 
 void use_remembered_variables(const Layout& layout, const std::string& place) {
-    const auto settings = agent::read_backup_settings(backup_settings_file(layout));
-    if (!settings || !*settings || (*settings)->store != place) return;
-    if (has_own_store_identity()) return;
-    const auto variables = agent::store_variables(**settings, backup_credentials_directory(layout));
+    const auto backup = backup_with_store(layout, place);
+    if (!backup || has_own_store_identity()) return;
+    const auto variables = agent::store_variables(
+        backup->settings, backup_credentials_directory(layout, backup->slot));
     for (const auto& [name, value] : variables.value_or(Variables()))
         ::setenv(name.c_str(), value.c_str(), 0);
 }

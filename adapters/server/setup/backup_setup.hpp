@@ -21,8 +21,20 @@ namespace quorate::machine {
 
 struct SharedConfig;
 
-std::filesystem::path backup_settings_file(const Layout& layout);
-std::filesystem::path backup_credentials_directory(const Layout& layout);
+std::filesystem::path backup_settings_file(const Layout& layout,
+                                           agent::BackupSlot slot = agent::BackupSlot::first);
+std::filesystem::path backup_credentials_directory(
+    const Layout& layout, agent::BackupSlot slot = agent::BackupSlot::first);
+
+// "quorate backup enable", with the option that chooses this backup.
+std::string backup_command(const std::string& verb, agent::BackupSlot slot);
+
+// The backup that D remembers with this store, on or off. nullopt: there is none.
+struct RememberedBackup {
+    agent::BackupSlot slot;
+    agent::BackupSettings settings;
+};
+std::optional<RememberedBackup> backup_with_store(const Layout& layout, const std::string& place);
 
 // What a person asked for. Whatever is empty stays as it was; the word "none" clears it.
 struct BackupChange {
@@ -37,6 +49,7 @@ struct BackupChange {
     // A store that is already in use may be away: that must not keep the cluster from starting.
     bool tolerates_outage = false;
     std::string how_to_encrypt = {};  // ends the refusal of a remote store without a key
+    agent::BackupSlot slot = agent::BackupSlot::first;
 };
 
 // The change that the settings backup_* ask for.
@@ -49,6 +62,8 @@ struct BackupPlan {
     bool is_other_store = false;    // than the one that D remembers
     bool begins = false;            // the backup was off, or went to another store
     bool spares_snapshots = false;  // that the store has of this cluster, so nothing is pruned
+    agent::BackupSlot slot = agent::BackupSlot::first;
+    std::string store_beside = {};  // of the cluster's other backup; empty: that one is off
 };
 
 // Applies the change to what D remembers, takes the store's variables from this process, and
@@ -75,8 +90,8 @@ std::string advice_on_backup(const Layout& layout, const agent::BackupSettings& 
 // "continuous backup to s3://backups/prod, encrypted; keeps ...", and where its credentials are.
 std::string render(const BackupPlan& plan, const Layout& layout);
 
-// If `place` is the store of D's backup and this process has no credentials of its own, gives it
-// the variables that D remembers. To be called before the process has threads.
+// If `place` is the store of one of D's backups and this process has no credentials of its own,
+// gives it the variables that D remembers. To be called before the process has threads.
 void use_remembered_variables(const Layout& layout, const std::string& place);
 
 // This process's environment as NAME=value, without what plan_backup() would remember. The

@@ -16,6 +16,7 @@ namespace {
 namespace fs = std::filesystem;
 
 const Layout relative{""};
+constexpr auto second_slot = agent::BackupSlot::second;
 
 // These are no paths: the files of a CA are replaced together (adapters/pki/ca.hpp).
 constexpr std::pair<const char*, std::string pki::Ca::*> ca_parts[] = {
@@ -37,17 +38,24 @@ std::map<fs::path, std::string SharedConfig::*> plain_parts() {
 fs::path claim_path() { return migration::MigrationFiles(relative.cluster()).claim(); }
 
 std::vector<fs::path> fixed_paths() {
-    std::vector<fs::path> paths{relative.setup(), backup_settings_file(relative),
-                                relative.adopted_members(), claim_path(),
-                                kubeadm::settings_file(relative)};
+    std::vector<fs::path> paths{relative.setup(),
+                                backup_settings_file(relative),
+                                relative.adopted_members(),
+                                claim_path(),
+                                kubeadm::settings_file(relative),
+                                backup_settings_file(relative, second_slot)};
     for (const auto& [path, part] : plain_parts())
         paths.push_back(path);
     return paths;
 }
 
-bool is_credential_path(const fs::path& path) {
-    return path.parent_path() == backup_credentials_directory(relative) &&
+bool is_credential_of(agent::BackupSlot slot, const fs::path& path) {
+    return path.parent_path() == backup_credentials_directory(relative, slot) &&
            !path.filename().empty() && !path.filename().native().starts_with('.');
+}
+
+bool is_credential_path(const fs::path& path) {
+    return is_credential_of(agent::BackupSlot::first, path) || is_credential_of(second_slot, path);
 }
 
 // nullopt: this is not the path of a generation.
@@ -86,8 +94,10 @@ Result<SharedTexts> copies_in(const Layout& layout) {
     std::vector<fs::path> paths = fixed_paths();
     for (const std::string& id : QUORATE_TRY(names_in(layout.generations())))
         paths.push_back(relative.generations() / id / generation_file(relative, {}).filename());
-    for (const std::string& name : QUORATE_TRY(names_in(backup_credentials_directory(layout))))
-        paths.push_back(backup_credentials_directory(relative) / name);
+    for (const auto slot : {agent::BackupSlot::first, second_slot})
+        for (const std::string& name :
+             QUORATE_TRY(names_in(backup_credentials_directory(layout, slot))))
+            paths.push_back(backup_credentials_directory(relative, slot) / name);
     SharedTexts texts;
     for (const fs::path& path : paths)
         if (auto text = QUORATE_TRY(read_file(layout.root() / path))) texts[path] = *text;
@@ -116,6 +126,10 @@ SharedTexts texts_of(const SharedConfig& config) {
     if (config.backup) texts[backup_settings_file(relative)] = settings_text(*config.backup);
     for (const auto& [name, value] : config.credentials)
         texts[backup_credentials_directory(relative) / name] = value;
+    if (config.second_backup)
+        texts[backup_settings_file(relative, second_slot)] = settings_text(*config.second_backup);
+    for (const auto& [name, value] : config.second_credentials)
+        texts[backup_credentials_directory(relative, second_slot) / name] = value;
     for (const auto& [id, generation] : config.generations)
         texts[generation_file(relative, id)] = generation_text(generation);
     if (!config.adopted.empty())
@@ -137,6 +151,10 @@ Result<SharedConfig> config_in(const SharedTexts& texts) {
             config.setup = QUORATE_TRY(parse_setup(text, path));
         else if (path == backup_settings_file(relative))
             config.backup = QUORATE_TRY(agent::parse_backup_settings(text, path));
+        else if (path == backup_settings_file(relative, second_slot))
+            config.second_backup = QUORATE_TRY(agent::parse_backup_settings(text, path));
+        else if (is_credential_of(second_slot, path))
+            config.second_credentials[path.filename()] = text;
         else if (is_credential_path(path))
             config.credentials[path.filename()] = text;
         else if (const auto id = generation_at(path))

@@ -33,6 +33,8 @@ struct SharedConfig {
     std::string signing_key;  // of the backup, as PEM
     std::optional<agent::BackupSettings> backup;
     agent::Variables credentials;  // of the backup's store
+    std::optional<agent::BackupSettings> second_backup;
+    agent::Variables second_credentials;
     std::map<OperationId, Generation> generations;
     std::vector<ReplicaAddress> adopted;  // empty: the cluster is not an adopted one
     std::optional<migration::MigrationClaim> migration;

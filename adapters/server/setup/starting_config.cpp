@@ -20,15 +20,17 @@ namespace quorate::machine {
 namespace {
 
 agent::BackupSpec backup_spec_of(const Layout& layout, Ordinal self,
-                                 const std::filesystem::path& etcd) {
+                                 const std::filesystem::path& etcd, agent::BackupSlot slot) {
+    const bool is_first = slot == agent::BackupSlot::first;
+    const std::string name = is_first ? "backup" : "second-backup";
     agent::BackupSpec backup;
-    backup.settings = backup_settings_file(layout);
-    backup.credentials = backup_credentials_directory(layout);
+    backup.settings = backup_settings_file(layout, slot);
+    backup.credentials = backup_credentials_directory(layout, slot);
     backup.signing_key = layout.pki() / pki::signing_key_file;
-    backup.report = layout.log(self) / "backup.json";
-    backup.spool = layout.spool();
+    backup.report = layout.log(self) / (name + ".json");
+    backup.spool = is_first ? layout.spool() : layout.spool() / "second";
     backup.etcd = etcd;
-    backup.identity = layout.cluster() / "backup-identity.json";
+    backup.identity = layout.cluster() / (name + "-identity.json");
     backup.read_identity = [layout](const agent::BackupSettings&) {
         return identity_of_server(layout);
     };
@@ -37,9 +39,9 @@ agent::BackupSpec backup_spec_of(const Layout& layout, Ordinal self,
     program.program = own_program();
     program.arguments = {"--dir", layout.root()};
     program.environment = environment_without_store_variables();
-    program.log = layout.log(self) / "backup.log";
-    backup.how_to_change = "run `quorate backup enable STORE" + in_dir(layout) + "`";
-    backup.advice = std::bind_front(advice_on_backup, layout);
+    program.log = layout.log(self) / (name + ".log");
+    backup.how_to_change = "run `" + backup_command("enable STORE", slot) + in_dir(layout) + "`";
+    if (is_first) backup.advice = std::bind_front(advice_on_backup, layout);
     backup.details = [file = as_word(program.log)](const agent::BackupSettings&) {
         return std::vector<std::string>{"tail", file};
     };
@@ -169,7 +171,8 @@ Result<agent::AgentConfig> starting_config(const Layout& layout, Ordinal self,
     config.etcd_version = start.etcd.version;
     config.adopted = QUORATE_TRY(agent::read_owners_etcd(layout));
     config.extra_arguments = arguments_in_force(start.setup.choices, config.adopted);
-    config.backup = backup_spec_of(layout, self, config.etcd);
+    config.backup = backup_spec_of(layout, self, config.etcd, agent::BackupSlot::first);
+    config.second_backup = backup_spec_of(layout, self, config.etcd, agent::BackupSlot::second);
     config.restore = restore_spec_of(layout, self);
     return config;
 }

@@ -68,7 +68,7 @@ Result<std::optional<Pod>> pod_with_local_backup(const Cluster& cluster) {
 Result<std::optional<Pod>> pod_with_store(const Cluster& cluster, const std::string& place) {
     if (!may_be_in_a_pod(place)) return std::optional<Pod>();
     if (place == backup::local_backup_in_pods) return pod_with_local_backup(cluster);
-    const auto settings = backup_settings_of(cluster);
+    const auto settings = backup_settings_for(cluster, place);
     const bool names_a_pod = place.starts_with(store::in_pod);
     if (!settings && !names_a_pod) return std::unexpected(settings.error());
     const agent::BackupSettings backup = settings.value_or(agent::BackupSettings());
@@ -108,11 +108,20 @@ Result<agent::BackupSettings> backup_settings_of(const Cluster& cluster) {
                                         "backup.json of " + object);
 }
 
+Result<agent::BackupSettings> backup_settings_for(const Cluster& cluster,
+                                                  const std::string& place) {
+    const auto first = backup_settings_of(cluster);
+    if (!first || place.empty() || agent::is_same_store(first->store, place)) return first;
+    const std::string file = "second-backup.json";
+    const auto second = agent::parse_backup_settings(cluster.config_file(file).value_or(""), file);
+    return second && agent::is_same_store(second->store, place) ? second : first;
+}
+
 void use_key_of_backup(const Cluster& cluster, const std::string& place) {
     if (!lacks_key_for(place)) return;
     // Without the right to read these, the store is opened with what this machine has.
     const agent::BackupSettings backup =
-        backup_settings_of(cluster).value_or(agent::BackupSettings());
+        backup_settings_for(cluster, place).value_or(agent::BackupSettings());
     if (backup.store != place || backup.secret.empty()) return;
     const auto read = cluster.get({"secret", backup.secret});
     // One command may ask several times.

@@ -12,6 +12,8 @@ namespace quorate::cli::kubectl {
 
 // What the chart has made of quorate.backup. Its store is empty if there is no backup.
 Result<agent::BackupSettings> backup_settings_of(const Cluster& cluster);
+// Those of the second backup if `place` is its store, and otherwise the same.
+Result<agent::BackupSettings> backup_settings_for(const Cluster& cluster, const std::string& place);
 
 // If `place` is the backup's store in S3 and this machine has no credentials, this process uses the
 // key, the region and the endpoint of the backup from now on.

@@ -166,7 +166,7 @@ Result<std::unique_ptr<Remote>> KubectlLocator::find() const {
 
 Result<agent::BackupSettings> KubectlLocator::backup_in(const std::string& store) const {
     const auto cluster = QUORATE_TRY(kubectl::Cluster::find(arguments_));
-    const auto backup = backup_settings_of(cluster);
+    const auto backup = backup_settings_for(cluster, store);
     if (!backup && !store.empty())
         return bad_input(text_of(backup.error()) +
                          "; the keys of the cluster's backup are not "

@@ -71,6 +71,7 @@ class DirectoryLocator final : public Locator {
         return std::unique_ptr<Remote>(local_remote(dir_));
     }
     Result<agent::BackupSettings> backup_in(const std::string& store) const override {
+        if (const auto known = backup_with_store(home_at(dir_), store)) return known->settings;
         const auto own = QUORATE_TRY(as_input(backup_settings_in(home_at(dir_))));
         if (!(store + own.store).empty()) return settings_for_store(own, store);
         return bad_input("STORE: is missing, and no cluster in " + dir_ +

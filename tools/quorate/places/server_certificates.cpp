@@ -103,6 +103,9 @@ class CaDirectory final : public CaStore {
             text += "- Revoke the credentials of the backup's store, and give new ones with " +
                     remote_.command("backup enable") + ". Keep the new public key, which " +
                     remote_.command("status") + " then shows, for --signed-by.\n";
+        if (present(machine::backup_settings_file(layout_, agent::BackupSlot::second)))
+            text += "- Revoke those of the second store too, and give new ones with " +
+                    remote_.command("backup enable --second") + ".\n";
         return text;
     }
 
@@ -118,17 +121,23 @@ class CaDirectory final : public CaStore {
 
     // With an endpoint, a proxy or a recipient of its own, a thief would get all later backups.
     std::string check_of_backup() const {
-        const auto settings = agent::read_backup_settings(machine::backup_settings_file(layout_))
-                                  .value_or(std::nullopt);
+        return check_of_store(agent::BackupSlot::first, "backup") +
+               check_of_store(agent::BackupSlot::second, "second backup");
+    }
+
+    std::string check_of_store(agent::BackupSlot slot, const std::string& which) const {
+        const auto settings =
+            agent::read_backup_settings(machine::backup_settings_file(layout_, slot))
+                .value_or(std::nullopt);
         if (!settings) return {};
         std::string text =
-            "- Check that all of this is yours: the backup goes to " + settings->store;
+            "- Check that all of this is yours: the " + which + " goes to " + settings->store;
         for (const std::string& recipient : settings->encrypt_to)
             text += ", encrypted to " + recipient;
         for (const auto& [name, value] : settings->environment)
             text += ", " + name + "=" + value;
         for (const auto& [name, value] :
-             agent::read_credentials(machine::backup_credentials_directory(layout_))
+             agent::read_credentials(machine::backup_credentials_directory(layout_, slot))
                  .value_or(agent::Variables()))
             text += ", the secret " + name;
         return shown_safely(text) + ".\n";

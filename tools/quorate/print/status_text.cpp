@@ -6,6 +6,7 @@
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/base/word_for.hpp"
 #include "adapters/status/claims.hpp"
+#include "adapters/status/second_store.hpp"
 #include "adapters/status/tolerance.hpp"
 #include "core/explain.hpp"
 #include "core/rules/etcd_versions.hpp"
@@ -107,6 +108,18 @@ std::string backup_summary(const agent::ClusterStatus& status) {
                          : "");
 }
 
+// The second store is named only when the two differ in whether they work.
+std::string summary_of_backups(const agent::ClusterStatus& status) {
+    if (status.backup.second.empty()) return backup_summary(status);
+    if (is_off(status.backup)) return backup_summary(agent::of_second_store(status));
+    const Truth second = truth_of(HealthClaim::second_store, status);
+    const bool first_fails = truth_of(HealthClaim::restorable, status) == Truth::fails;
+    return backup_summary(status) + (second == Truth::fails ? "; the second backup has a problem"
+                                     : second == Truth::holds && first_fails
+                                         ? "; the second backup works"
+                                         : "");
+}
+
 std::string control_plane_cell(const agent::ControlPlaneReport& report) {
     const std::string state = report.running ? "runs" : "down";
     if (report.exits == 0) return state;
@@ -185,6 +198,27 @@ std::string backup_progress(const agent::ClusterStatus& status) {
     const std::string proven = time(", verified up to ", progress.proven_until);
     return time("has every change up to ", progress.stored_until) + age +
            (proven.empty() ? ", not compared with a member yet" : proven) + drill;
+}
+
+std::string store_lines(const agent::ClusterStatus& status, const std::string& name) {
+    const agent::BackupReport& backup = status.backup;
+    const agent::BackupProgress& progress = backup.progress;
+    const auto is = [&](BackupHealth health) { return backup.running && backup.health == health; };
+    std::string text = name + " to " + backup.store + ": " + backup_progress(status);
+    text += backup.encrypted ? "; encrypted" : "; not encrypted";
+    if (progress.waiting > Bytes{})
+        text += "; " + render_size(progress.waiting.value) + " of changes are queued";
+    // A trouble that has lasted is among the problems.
+    if (const std::string trouble = progress.trouble.empty() ? progress.catches_up_with
+                                                             : progress.trouble + "; trying again";
+        !trouble.empty())
+        text += is(BackupHealth::failing) ? "; failing" : "; " + trouble;
+    if (is(BackupHealth::behind)) text += "; behind";
+    if (!progress.warning.empty()) text += "\n" + name + ": " + progress.warning;
+    for (const agent::LeftQueue& queue : backup.queues)
+        text += "\n  " + with_names(named({queue.replica})) + " still has " +
+                render_size(queue.size.value) + " of changes to send";
+    return text + "\n";
 }
 
 // `has_own_names`: people have chosen the names, so these do not show the ordinals.
@@ -336,6 +370,8 @@ std::string render_unknown_claims(const agent::ClusterStatus& status) {
 std::string render_claims(const agent::ClusterStatus& status) {
     std::string text;
     for (const ClaimVerdict& verdict : status.claims) {
+        if (verdict.claim == HealthClaim::second_store && verdict.truth == Truth::not_made)
+            continue;
         text +=
             std::string("claim \"") + words_of(verdict.claim) + "\": " + word_for(verdict.truth);
         if (verdict.truth == Truth::holds)
@@ -448,30 +484,20 @@ std::string render_survivors(const RecoveryPlan& plan, const MemberReports& memb
 
 std::string render_backup(const agent::ClusterStatus& status) {
     const agent::BackupReport& backup = status.backup;
-    const agent::BackupProgress& progress = backup.progress;
     if (!backup.known)
         return status.phase == Phase::paused ? "" : "backup: unknown; no agent reports it\n";
-    if (is_off(backup))
-        return "remote backup: none" +
+    std::string text;
+    if (!is_off(backup))
+        text = store_lines(status, "backup");
+    else
+        text = (backup.second.empty() ? "remote backup: none" : "first backup: none") +
                (status.backup_step.empty() ? "" : "; " + status.backup_step) + "\n";
-    const auto is = [&](BackupHealth health) { return backup.running && backup.health == health; };
-    std::string text = "backup to " + backup.store + ": " + backup_progress(status);
-    text += backup.encrypted ? "; encrypted" : "; not encrypted";
-    if (progress.waiting > Bytes{})
-        text += "; " + render_size(progress.waiting.value) + " of changes are queued";
-    // A trouble that has lasted is among the problems.
-    if (const std::string trouble = progress.trouble.empty() ? progress.catches_up_with
-                                                             : progress.trouble + "; trying again";
-        !trouble.empty())
-        text += is(BackupHealth::failing) ? "; failing" : "; " + trouble;
-    if (is(BackupHealth::behind)) text += "; behind";
-    if (!progress.warning.empty()) text += "\nbackup: " + progress.warning;
-    for (const agent::LeftQueue& queue : backup.queues)
-        text += "\n  " + with_names(named({queue.replica})) + " still has " +
-                render_size(queue.size.value) + " of changes to send";
-    if (!backup.signing_key.empty())
-        text += "\nbackups are signed with the key " + backup.signing_key;
-    return text + "\n";
+    std::string key = backup.signing_key;
+    if (!backup.second.empty() && !backup.second.front().store.empty()) {
+        text += store_lines(agent::of_second_store(status), "second backup");
+        if (key.empty()) key = backup.second.front().signing_key;
+    }
+    return key.empty() ? text : text + "backups are signed with the key " + key + "\n";
 }
 
 bool any_control_plane(const MemberReports& members) {
@@ -495,7 +521,7 @@ std::string render_summary(const agent::ClusterStatus& status, Colour colour) {
                            ? ", no quorum is reachable"
                            : "";
     return verdict + service_summary(status) + loss + risk_summary(status) +
-           backup_summary(status) + "\n";
+           summary_of_backups(status) + "\n";
 }
 
 std::string render_ids(const agent::ClusterStatus& status) {

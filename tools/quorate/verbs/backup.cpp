@@ -30,6 +30,7 @@ struct BackupArguments {
     bool snapshots_only = false;
     bool continuous = false;
     bool begins_empty = false;
+    bool is_second = false;
     bool with_identity = false;
     bool without_identity = false;
 };
@@ -64,6 +65,7 @@ Result<void> check_backup_home(const machine::Layout& layout, const machine::Bac
     QUORATE_TRY(must_be_home(layout));
     QUORATE_TRY(must_own(layout));
     if (!layout.is_of_up()) QUORATE_TRY(must_run(layout));
+    if (change.slot == agent::BackupSlot::second) return {};  // quorate.yaml has no key for it
     return check_against_config(layout, change);
 }
 
@@ -88,8 +90,11 @@ bool await_first_backup(const machine::Layout& layout, const std::string& store)
     const auto target = std::make_unique<ServerRemote>(layout);
     return Polling(first_backup_wait, milliseconds(200)).until([&] {
         const auto status = target->status();
-        return status && status->backup.store == store &&
-               status->backup.progress.stored_until != Instant{};
+        const auto has_one = [&](const agent::BackupReport& backup) {
+            return backup.store == store && backup.progress.stored_until != Instant{};
+        };
+        return status &&
+               (has_one(status->backup) || std::ranges::any_of(status->backup.second, has_one));
     });
 }
 
@@ -151,7 +156,8 @@ Result<void> check_folder_is_shared(const machine::Layout& layout, const std::st
     return {};
 }
 
-Result<void> change_backup(const BackupArguments& arguments, const machine::BackupChange& change) {
+Result<void> change_backup(const BackupArguments& arguments, machine::BackupChange change) {
+    if (arguments.is_second) change.slot = agent::BackupSlot::second;
     const machine::Layout layout = home_at(arguments.dir);
     QUORATE_TRY(as_input(check_backup_home(layout, change)));
     const auto plan = plan_backup(layout, change, warn);
@@ -179,8 +185,8 @@ Result<void> change_backup(const BackupArguments& arguments, const machine::Back
                   << "; to see how far it is: quorate status" << in_dir(layout) << "\n";
     else if (!plan->settings.store.empty())
         std::cout << "what is in " << plan->settings.store
-                  << " stays; to go on with the same settings: quorate backup enable"
-                  << in_dir(layout) << "\n";
+                  << " stays; to go on with the same settings: "
+                  << machine::backup_command("enable", change.slot) << in_dir(layout) << "\n";
     std::cout << std::flush;
     return {};
 }
@@ -198,6 +204,9 @@ Verb add_backup(const Verb& program) {
                       "file:///path, s3://bucket/prefix, oci://registry/repository or "
                       "rclone:REMOTE:path; default: the last one");
     enable.add_option("--dir", arguments->dir, "directory of the cluster").show_default();
+    enable.add_flag("--second", arguments->is_second,
+                    "set up or change the backup to a second store, which runs beside the first; "
+                    "it gets the keys of the first unless you give others");
     enable.add_option("--schedule", change.schedule,
                       "when to take a snapshot: an interval (6h) or a cron schedule (@daily)");
     enable.add_option("--keep", change.keep,
@@ -234,6 +243,7 @@ Verb add_backup(const Verb& program) {
     const Verb disable =
         verb.add_verb("disable", "turns the backup off; its settings and snapshots are kept");
     disable.add_option("--dir", arguments->dir, "directory of the cluster").show_default();
+    disable.add_flag("--second", arguments->is_second, "turn off the backup to the second store");
     disable.runs([arguments] { return change_backup(*arguments, {.enabled = false}); });
     add_backup_follow(verb);
     add_backup_reach(verb);
