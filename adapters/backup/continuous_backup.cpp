@@ -71,6 +71,7 @@ ContinuousBackup::ContinuousBackup(ContinuousBackupOptions options, const Spool&
 void ContinuousBackup::back_up() {
     BackupRunSettings settings = options_.rules;
     if (former_ && !settings.snapshots_only) settings.spool_stored_until = former_->stored_until;
+    if (needs_drill_keys()) settings.can_continue = false;  // an earlier run's key is gone
     if (const auto member = options_.find_member()) start_ = start_of(*member);
     run_backup(settings, *this);
 }
@@ -89,6 +90,18 @@ BackupEvent ContinuousBackup::observe() {
     facts.read_until = tail_->read_until();
     facts.written_until = tail_->written_until();
     return {facts};
+}
+
+bool ContinuousBackup::needs_drill_keys() const {
+    return options_.rules.drills &&
+           std::ranges::any_of(options_.recipients, [](const auto& key) { return key != "none"; });
+}
+
+// Whatever is written for the present chain must open with its key.
+void ContinuousBackup::use_drill_key(Result<DrillKey> key) {
+    if (drill_key_) std::erase(source_.protection.recipients, drill_key_->recipient);
+    drill_key_ = std::move(key);
+    if (drill_key_) source_.protection.recipients.push_back(drill_key_->recipient);
 }
 
 bool ContinuousBackup::needs_local_snapshot() const {
@@ -147,11 +160,13 @@ std::optional<BackupOutcome> ContinuousBackup::carry_out(BackupTask task) {
         case BackupTask::switch_chain:
             start_.reset();
             forget_unchecked_starts(spool_.directory());
+            use_drill_key(std::exchange(next_drill_key_, no_drill_key()));
             follow(std::exchange(next_tail_, nullptr));
             if (!options_.rules.snapshots_only) note_position();
             return BackupOutcome::done;
         case BackupTask::leave:
             tail_.reset();
+            use_drill_key(no_drill_key());
             return BackupOutcome::done;
         case BackupTask::send_spool:
             return start(task, send_spool());
@@ -170,8 +185,8 @@ std::optional<BackupOutcome> ContinuousBackup::carry_out(BackupTask task) {
         case BackupTask::note_drill:
             return start(task, note_drill());
         case BackupTask::drill:
-            drill_.begin(tail_->snapshot().name, tail_->snapshot().origin.etcd_cluster,
-                         room_for(2 * tail_->snapshot().db_size + room_for_wal));
+            drill_.begin(tail_->snapshot(), room_for(2 * tail_->snapshot().db_size + room_for_wal),
+                         drill_key_);
             return std::nullopt;
     }
     return BackupOutcome::failed;
@@ -208,6 +223,7 @@ BackupOutcome ContinuousBackup::connect() {
     auto protection = protection_of(*member, options_.recipients);
     if (!protection) return report_.failed(BackupTask::connect, protection.error());
     protection->identity = options_.identity;
+    if (drill_key_) protection->recipients.push_back(drill_key_->recipient);
     source_ = {std::move(*member), std::move(*protection)};
     return BackupOutcome::done;
 }
@@ -446,13 +462,20 @@ Result<NewSnapshot> ContinuousBackup::snapshot_of_member(const Source& source,
 
 ContinuousBackup::Work ContinuousBackup::take_snapshot() {
     source_.protection.has_endorsed = last_signer_ == source_.protection.signing_key.public_key;
-    return [this, source = source_, known = differs_at_]() -> Conclusion {
+    Source next = source_;
+    if (drill_key_) std::erase(next.protection.recipients, drill_key_->recipient);
+    return [this, source = std::move(next), known = differs_at_]() mutable -> Conclusion {
         const auto differs_at = difference_of(source, known);
         if (!differs_at) return failing(BackupTask::take_snapshot, differs_at.error());
+        // Without this key only the drills fail, and the backup goes on.
+        std::vector<std::string>& recipients = source.protection.recipients;
+        const auto drill_key = needs_drill_keys() ? make_drill_key(recipients) : no_drill_key();
+        if (drill_key) recipients.push_back(drill_key->recipient);
         auto taken = snapshot_of_member(source, *differs_at);
         if (!taken) return failing(BackupTask::take_snapshot, taken.error());
         auto tail = std::make_shared<TailWriter>(std::move(*taken), source.protection);
-        return [this, tail] {
+        return [this, tail, drill_key] {
+            next_drill_key_ = drill_key;
             if (options_.rules.snapshots_only)
                 report_.print(tail->snapshot().name + ": revision " +
                               std::to_string(tail->reached().value));

@@ -68,6 +68,11 @@ class ContinuousBackup final : public BackupPorts {
     Conclusion failing(BackupTask task, Failure failure);
     Result<std::filesystem::path> room_for(std::uint64_t bytes) const;
 
+    static Result<DrillKey> no_drill_key() {
+        return unavailable("has no key for drills", "the snapshot");
+    }
+    bool needs_drill_keys() const;
+    void use_drill_key(Result<DrillKey> key);
     bool needs_local_snapshot() const;
     Result<NewSnapshot> snapshot_of_member(const Source& source, HistoryPosition differs_at);
 
@@ -103,6 +108,8 @@ class ContinuousBackup final : public BackupPorts {
     std::string last_signer_;  // of a snapshot that this writer knows to have been in the store
     Tail tail_;                // null: no chain is followed
     Tail next_tail_;           // that waits for the switch
+    Result<DrillKey> drill_key_ = no_drill_key();       // of `tail_`
+    Result<DrillKey> next_drill_key_ = no_drill_key();  // of `next_tail_`
     std::optional<UncheckedStart> start_;  // of this run, until it is noted or a chain begins
     Revision stored_;                      // the store has taken the changes of `tail_` up to here
     bool is_resumed_ = false;          // `tail_` goes on from the spool, without the store's word

@@ -7,10 +7,12 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "adapters/backup/schedule.hpp"
 #include "adapters/backup/snapshot.hpp"
 #include "adapters/base/loop.hpp"
+#include "adapters/base/scratch.hpp"
 #include "adapters/base/warn.hpp"
 #include "adapters/object_store/object_store.hpp"
 #include "adapters/process/child.hpp"
@@ -23,6 +25,15 @@ Result<std::optional<Schedule>> drills_of(const std::string& text);
 
 // When a drill of this cluster last passed, by whichever process; 0: never.
 Result<Instant> last_drill_in(store::ObjectStore& store, const Lineage& cluster);
+
+// The servers do not have the owner's private key. So for drills, a snapshot and its changes are
+// also encrypted to a key of their own, which the backup forgets when it leaves that snapshot.
+struct DrillKey {
+    std::string recipient;
+    std::string identity;  // the text of a file for age
+};
+// One that age accepts together with these public keys.
+Result<DrillKey> make_drill_key(const std::vector<std::string>& recipients);
 
 // Times are since the Unix epoch.
 class Drill {
@@ -39,8 +50,9 @@ class Drill {
 
     void succeeded_earlier(Instant at);
     // `workplace`: a directory with room for two copies of the database, or why there is none.
-    void begin(const std::string& name, ClusterId timeline,
-               const Result<std::filesystem::path>& workplace);
+    // `key`: of an encrypted snapshot, or why it has none. It lies there while the drill runs.
+    void begin(const Manifest& snapshot, const Result<std::filesystem::path>& workplace,
+               const Result<DrillKey>& key);
     // Returns each end once: done, failed, or unrestorable. Warns unless it is done.
     std::optional<BackupOutcome> ended();
 
@@ -53,7 +65,9 @@ class Drill {
     std::optional<ChildExit> exit_;
     std::unique_ptr<process::Child> child_;
     std::filesystem::path workplace_;
+    std::optional<Scratch> key_file_;
     std::string snapshot_;
+    bool is_encrypted_ = false;
     std::optional<Instant> next_;
     Instant succeeded_at_;
     std::string summary_;

@@ -6,6 +6,7 @@
 
 #include "adapters/base/files.hpp"
 #include "adapters/json/codec.hpp"
+#include "adapters/json/field.hpp"
 #include "adapters/json/reader.hpp"
 #include "adapters/json/text.hpp"
 
@@ -32,6 +33,13 @@ struct quorate::JsonFields<quorate::agent::BackupSettings> {
 };
 
 namespace quorate::agent {
+namespace {
+
+// The backup of an earlier release does not start with both `drill` and a key. So the schedule of
+// an encrypted backup's drills is stored under a name that such a release skips.
+constexpr const char* encrypted_drill = "encrypted_drill";
+
+}  // namespace
 
 bool is_encrypted(const BackupSettings& settings) {
     return !settings.encrypt_to.empty() && settings.encrypt_to.front() != "none";
@@ -53,8 +61,10 @@ BackupSettings settings_for_store(const BackupSettings& own, const std::string& 
 }
 
 Result<BackupSettings> parse_backup_settings(std::string_view text, const std::string& where) {
-    auto settings =
-        QUORATE_TRY(decoded_strictly<BackupSettings>(parse_json(text, small_file_max), where));
+    nlohmann::json json = parse_json(text, small_file_max);
+    if (json.contains(encrypted_drill) && text_field(json, "/drill").empty())
+        json["drill"] = nlohmann::json(json[encrypted_drill]);
+    auto settings = QUORATE_TRY(decoded_strictly<BackupSettings>(json, where));
     if (settings.enabled && settings.store.empty())
         return refused("is damaged: it names no store", where);
     return settings;
@@ -68,7 +78,10 @@ Result<std::optional<BackupSettings>> read_backup_settings(const std::filesystem
 }
 
 std::string settings_text(const BackupSettings& settings) {
-    return json_lines(encoded(settings)) + "\n";
+    nlohmann::json json = encoded(settings);
+    json[encrypted_drill] = "";
+    if (is_encrypted(settings)) json[encrypted_drill].swap(json["drill"]);
+    return json_lines(json) + "\n";
 }
 
 Result<Variables> read_credentials(const std::filesystem::path& directory) {

@@ -152,11 +152,6 @@ Result<void> check_backup_values(const BackupSettings& settings) {
         return refused(drills.error().what, "backup_drill");
     if (auto keep = backup::retention_of(settings.keep); !keep)
         return refused(keep.error().what, "backup_keep");
-    if (!settings.drill.empty() && is_encrypted(settings))
-        return refused(
-            "a drill cannot restore an encrypted backup; set backup_drill (--drill) or "
-            "backup_encrypt_to (--encrypt-to) to none",
-            "backup_drill");
     if (settings.with_identity && !is_encrypted(settings))
         return refused(
             "would put the CA's private key into a backup that is not encrypted; add --encrypt-to "

@@ -99,8 +99,6 @@ TEST_F(BadInput, ABadValueIsNamed) {
     refused(try_up({"--set", "restart_backoff_min=1h"}), usage, {"restart_backoff_max"});
     refused(try_up({"--set", "backup_store=/var/caf\xe9"}), usage, {"/var/caf", "not UTF-8"});
     refused(try_up({"--set", "backup_drill=soon"}), usage, {"backup_drill", "soon"});
-    refused(try_up({"--set", "backup_drill=7d", "--set", "backup_encrypt_to=age1x"}), usage,
-            {"backup_drill", "backup_encrypt_to"});
     refused(try_up({"--set", "etcd_arguments=--data-dir=/x"}), usage,
             {"etcd_arguments", "data-dir"});
     nothing_was_made();
