@@ -193,6 +193,14 @@ quorate:
     secrets: []  # further Secrets of the namespace to store and create again; needs encryptTo
     drill: ""  # how often to test a restore, such as 7d; needs continuous: true
     resources: {}  # of the pod for volumeClaim; defaults to controlPlane.statefulSet.resources
+    # A backup to a second store, with the schedule of the first. See docs/kubernetes/backup.md#a-second-store
+    second:
+      store: ""  # s3://bucket/prefix, oci://, rclone:, or file:// on a volume that all replicas share
+      credentials: ""  # its own Secret; if empty, the pods' role is used
+      env: []  # its own variables
+      keep: ""  # if empty, as for the first
+      encryptTo: []  # if empty, the keys of the first
+      drill: ""  # how often to test a restore from this store
 
   # What to start from if no volume holds data. See docs/kubernetes/backup.md#into-a-new-cluster
   beginFrom:

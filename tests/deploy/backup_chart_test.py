@@ -19,6 +19,7 @@ ROOT = chart_test.ROOT
 ON = ("quorate.backup.continuous=true", "quorate.backup.store=s3://b/p")
 KEY = "quorate.backup.encryptTo={age1a}"
 AUTO = ("snapshots.auto.schedule=@daily", "snapshots.auto.storage.type=s3", "snapshots.auto.storage.s3.url=s3://b/p")
+SECOND = "quorate.backup.second.store=s3://other/p"
 PLAIN = {"enabled": True, "store": "s3://b/p", "encrypt_to": []}
 
 
@@ -26,10 +27,10 @@ def render(*values, chart=chart_test.CHART):
     return chart_test.helm("template", "q", chart, "--kube-version", "1.33.0", *(f"--set={one}" for one in values))
 
 
-def settings_in(made):
+def settings_in(made, file="backup"):
     if made.returncode != 0:
         raise AssertionError(made.stderr)
-    return json.JSONDecoder().raw_decode(made.stdout[re.search(r"backup\.json: \|-?\s+", made.stdout).end():])[0]
+    return json.JSONDecoder().raw_decode(made.stdout[re.search(rf"[ .]{file}\.json: \|-?\s+", made.stdout).end():])[0]
 
 
 class BackupDefaults(unittest.TestCase):
@@ -108,6 +109,35 @@ class BackupDefaults(unittest.TestCase):
         settings = settings_in(render("quorate.beginFrom.store=s3://b/p"))
         self.assertEqual((settings["former_store"], settings["enabled"], settings.get("store")),
                          ("s3://b/p", False, None))
+
+    def test_an_encrypted_backup_has_drills_under_a_name_that_earlier_releases_skip(self):
+        settings = settings_in(render(*ON, KEY, "quorate.backup.drill=7d"))
+        self.assertEqual((settings["drill"], settings["encrypted_drill"]), ("", "7d"))
+
+    def test_a_second_store_has_a_file_of_its_own_with_the_keys_of_the_first(self):
+        values = (*ON, KEY, "quorate.backup.credentials=first")
+        for made in (render(*values, SECOND), self.upgrade({}, *values, SECOND),
+                     render(*values, SECOND, chart=ROOT / "deploy/vcluster")):
+            second = settings_in(made, "second-backup")
+            self.assertEqual((second["store"], second["encrypt_to"], second["with_identity"], second["secret"]),
+                             ("s3://other/p", ["age1a"], True, ""))
+            self.assertEqual(settings_in(made), settings_in(render(*values)))
+        self.assertNotIn("second-backup", render(*values).stdout)
+
+    def test_the_agents_may_read_the_secret_of_the_second_store_and_reach_its_port(self):
+        made = render(*ON, KEY, SECOND, "quorate.backup.second.credentials=other-key",
+                      "quorate.backup.second.env[0].name=AWS_ENDPOINT_URL",
+                      "quorate.backup.second.env[0].value=https://minio:9123", "policies.networkPolicy.enabled=true",
+                      "policies.networkPolicy.controlPlane.egress[0].ports[0].port=1")
+        self.assertIn('resourceNames: ["other-key"]', made.stdout, made.stderr)
+        self.assertIn("port: 9123", made.stdout)
+
+    def test_a_second_store_that_would_not_protect_is_refused(self):
+        for values, cause in (((SECOND,), "needs a first backup"),
+                              ((*ON, "quorate.backup.encryptTo={none}", SECOND), "in plain text"),
+                              ((*ON, KEY, "quorate.backup.second.store=s3://b/p/"), "store of the first"),
+                              ((*ON, KEY, "quorate.backup.second.store=file:///backup"), "all replicas share")):
+            self.assertIn(cause, render(*values).stderr)
 
 
 if __name__ == "__main__":

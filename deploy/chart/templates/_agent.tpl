@@ -162,6 +162,10 @@ vcluster.yaml: |
 # The agents reread this file while they run.
 backup.json: |
   {{- include "quorate.backupSettings" . | nindent 2 }}
+{{- with include "quorate.secondBackupSettings" . }}
+second-backup.json: |
+  {{- . | nindent 2 }}
+{{- end }}
 {{- if or .Values.quorate.beginFrom.store .Values.quorate.beginFrom.empty }}
 begin-from.json: |
   {{- include "quorate.beginVariables" . | nindent 2 }}

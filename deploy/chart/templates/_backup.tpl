@@ -46,7 +46,69 @@ release: {{ include "quorate.name" . }}
 {{ include "quorate.name" . }}-backup: "true"
 {{- end }}
 
+{{- /* "true" when a volume is mounted at .directory. Fails if each pod has that volume by itself. */}}
+{{- define "quorate.sharedMount" -}}
+{{- $mounted := false }}
+{{- $persistence := .Values.controlPlane.statefulSet.persistence }}
+{{- range $persistence.addVolumeMounts }}
+{{- if hasPrefix (printf "%s/" (trimSuffix "/" .mountPath)) $.directory }}{{ $mounted = .name | default true }}{{ end }}
+{{- end }}
+{{- $ofEachPod := list }}
+{{- range $persistence.addVolumes }}{{ if or (hasKey . "emptyDir") (hasKey . "ephemeral") }}{{ $ofEachPod = append $ofEachPod .name }}{{ end }}{{ end }}
+{{- range $persistence.volumeClaimTemplates }}{{ $ofEachPod = append $ofEachPod (.metadata).name }}{{ end }}
+{{- if and (has $mounted $ofEachPod) (gt (int (.Values.controlPlane.statefulSet.highAvailability).replicas) 1) }}
+{{- fail (printf "%s: each pod has a volume %s of its own, so the backup would be scattered over the pods; mount a volume that all replicas share, or use a remote store such as s3://bucket/prefix" .key $mounted) }}
+{{- end }}
+{{- if $mounted }}true{{ end }}
+{{- end }}
+
+{{- /* quorate.backup.second, with what it takes from the first backup. Empty without a store. */}}
+{{- define "quorate.secondBackup" -}}
+{{- $first := include "quorate.backup" . | fromYaml }}
+{{- $second := $first.second | default dict }}
+{{- if $second.store }}
+{{- $keys := $second.encryptTo | default (without $first.encryptTo "none") }}
+{{- $hasIdentity := and (without $keys "none") (not $first.withoutIdentity) (or $first.withIdentity (not .Owner)) }}
+{{- toYaml (dict "store" $second.store "credentials" ($second.credentials | default "") "env" ($second.env | default list)
+      "keep" ($second.keep | default $first.keep) "drill" ($second.drill | default "") "encryptTo" $keys
+      "continuous" $first.continuous "schedule" $first.schedule "timeZone" $first.timeZone "secrets" $first.secrets
+      "withIdentity" (not (empty $hasIdentity))) }}
+{{- end }}
+{{- end }}
+
+{{- define "quorate.checkSecondBackup" -}}
+{{- $first := include "quorate.backup" . | fromYaml }}
+{{- with include "quorate.secondBackup" . | fromYaml }}
+{{- $directory := printf "%s/" (trimSuffix "/" (trimPrefix "file://" .store)) }}
+{{- if not (or .schedule .continuous) }}
+{{- fail "quorate.backup.second: needs a first backup; set quorate.backup.store and continuous: true, or remove second" }}
+{{- end }}
+{{- if eq $directory (printf "%s/" (trimSuffix "/" (trimPrefix "file://" $first.store))) }}
+{{- fail "quorate.backup.second.store: is the store of the first backup; name another one" }}
+{{- end }}
+{{- if regexMatch "^(s3|oci)://([^/]*@|[^/]*:[^/0-9].*@|.*\\?)" .store }}
+{{- fail "quorate.backup.second.store: contains a user name, a password or parameters; put credentials in the Secret that quorate.backup.second.credentials names" }}
+{{- end }}
+{{- if regexMatch "^(s3://|oci://|rclone:)" .store }}
+{{- if not .encryptTo }}
+{{- fail (printf "quorate.backup.second.encryptTo: %s would get every key and Secret in plain text; set a public key of age, or accept that with --set quorate.backup.second.encryptTo={none}" .store) }}
+{{- end }}
+{{- else if not (include "quorate.sharedMount" (dict "Values" $.Values "directory" $directory "key" "quorate.backup.second.store")) }}
+{{- fail "quorate.backup.second.store: must be s3://, oci://, rclone:, or file:// on a volume that all replicas share; mount one with controlPlane.statefulSet.persistence.addVolumes and addVolumeMounts" }}
+{{- end }}
+{{- if and .drill (not .continuous) }}
+{{- fail "quorate.backup.second.drill: needs quorate.backup.continuous: true; set that, or remove drill" }}
+{{- end }}
+{{- range .env }}
+{{- if hasKey . "valueFrom" }}
+{{- fail (printf "quorate.backup.second.env: %s has valueFrom; give it a value, or make it a key of the Secret that quorate.backup.second.credentials names" .name) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{- define "quorate.checkBackup" -}}
+{{- include "quorate.checkSecondBackup" . }}
 {{- $backup := include "quorate.backup" . | fromYaml }}
 {{- if and $backup.secrets (not (or $backup.withIdentity $backup.withoutIdentity .Values.quorate.beginFrom.identity)) }}
 {{- fail "quorate.backup.secrets: are stored only together with the CA; set quorate.backup.encryptTo and withIdentity: true, or remove them" }}
@@ -73,25 +135,15 @@ release: {{ include "quorate.name" . }}
 {{- fail "quorate.backup.volumeClaim: the claim is mounted at /backup, but quorate.backup.store is elsewhere; set the store to file:///backup, or remove volumeClaim" }}
 {{- end }}
 {{- else if hasPrefix "/" $directory }}
-{{- $mounted := false }}
-{{- $persistence := .Values.controlPlane.statefulSet.persistence }}
-{{- range $persistence.addVolumeMounts }}
-{{- if hasPrefix (printf "%s/" (trimSuffix "/" .mountPath)) $directory }}{{ $mounted = .name | default true }}{{ end }}
-{{- end }}
-{{- $ofEachPod := list }}
-{{- range $persistence.addVolumes }}{{ if or (hasKey . "emptyDir") (hasKey . "ephemeral") }}{{ $ofEachPod = append $ofEachPod .name }}{{ end }}{{ end }}
-{{- range $persistence.volumeClaimTemplates }}{{ $ofEachPod = append $ofEachPod (.metadata).name }}{{ end }}
-{{- if and (has $mounted $ofEachPod) (gt (int (.Values.controlPlane.statefulSet.highAvailability).replicas) 1) }}
-{{- fail (printf "quorate.backup.store: each pod has a volume %s of its own, so the backup would be scattered over the pods; mount a volume that all replicas share, or use a remote store such as s3://bucket/prefix" $mounted) }}
-{{- end }}
+{{- $mounted := include "quorate.sharedMount" (dict "Values" .Values "directory" $directory "key" "quorate.backup.store") }}
 {{- if and (not $mounted) .InVCluster }}
 {{- fail "quorate.backup.store: a file:// store needs a volume that all replicas share; mount one with controlPlane.statefulSet.persistence.addVolumes and addVolumeMounts" }}
 {{- else if not $mounted }}
 {{- fail "quorate.backup.volumeClaim: a file:// store needs a volume; name a PersistentVolumeClaim to mount at /backup, or mount a volume that all replicas share with controlPlane.statefulSet.persistence.addVolumes and addVolumeMounts" }}
 {{- end }}
 {{- end }}
-{{- if and $backup.drill (or (without $backup.encryptTo "none") (not $backup.continuous)) }}
-{{- fail "quorate.backup.drill: needs continuous: true and an unencrypted backup (no encryptTo); change those values, or remove drill" }}
+{{- if and $backup.drill (not $backup.continuous) }}
+{{- fail "quorate.backup.drill: needs continuous: true; set that, or remove drill" }}
 {{- end }}
 {{- if and .Values.quorate.beginFrom.identity (not $backup.encryptTo) }}
 {{- fail "quorate.backup.encryptTo: quorate.beginFrom restores an encrypted backup, and the new backup would be plain; set a public key, or [none]" }}
@@ -110,22 +162,39 @@ release: {{ include "quorate.name" . }}
 {{- end }}
 {{- end }}
 
+{{- /* The settings of a backup that is on, as JSON, from its values. */}}
+{{- define "quorate.storeSettings" -}}
+{{- $schedule := .schedule }}
+{{- if and .timeZone (regexMatch "[ @]" $schedule) }}
+{{- $schedule = printf "CRON_TZ=%s %s" .timeZone $schedule }}
+{{- end }}
+{{- $environment := dict }}
+{{- range .env }}{{ $_ := set $environment .name (ternary "" (toString .value) (kindIs "invalid" .value)) }}{{ end }}
+{{- $settings := dict "enabled" true "store" .store "continuous" .continuous "schedule" $schedule
+      "keep" (eq .keep "none" | ternary "" .keep) "drill" .drill "encrypt_to" .encryptTo "environment" $environment "secret" .credentials "pod" "" }}
+{{- /* Only the store shows whether the backup is new (adapters/backup/default_retention.hpp). */}}
+{{- if not .keep }}{{ $_ := set $settings "keep_by_default" true }}{{ end }}
+{{- /* The backup of an earlier release does not start with both `drill` and a key. */}}
+{{- if and .drill (without .encryptTo "none") }}{{ $_ := set (set $settings "encrypted_drill" .drill) "drill" "" }}{{ end }}
+{{- toJson $settings }}
+{{- end }}
+
+{{- /* What the agents read as second-backup.json. Empty: there is no such file. */}}
+{{- define "quorate.secondBackupSettings" -}}
+{{- with include "quorate.secondBackup" . | fromYaml }}
+{{- $settings := include "quorate.storeSettings" . | fromJson }}
+{{- if .withIdentity }}{{ $_ := set (set $settings "with_identity" true) "kept_secrets" (.secrets | default list) }}{{ end }}
+{{- toPrettyJson $settings }}
+{{- end }}
+{{- end }}
+
 {{- /* What the agents read as backup.json (adapters/config/backup_settings.hpp). */}}
 {{- define "quorate.backupSettings" -}}
 {{- $backup := include "quorate.backup" . | fromYaml }}
 {{- $settings := dict "enabled" false }}
 {{- if or $backup.schedule $backup.continuous }}
-{{- $schedule := $backup.schedule }}
-{{- if and $backup.timeZone (regexMatch "[ @]" $schedule) }}
-{{- $schedule = printf "CRON_TZ=%s %s" $backup.timeZone $schedule }}
-{{- end }}
-{{- $environment := dict }}
-{{- range $backup.env }}{{ $_ := set $environment .name (ternary "" (toString .value) (kindIs "invalid" .value)) }}{{ end }}
-{{- $settings = dict "enabled" true "store" $backup.store "continuous" $backup.continuous "schedule" $schedule
-      "keep" (eq $backup.keep "none" | ternary "" $backup.keep) "drill" $backup.drill "encrypt_to" $backup.encryptTo "environment" $environment "secret" $backup.credentials
-      "pod" (ternary (printf "%s-backup.%s" (include "quorate.name" .) .Release.Namespace) "" (eq (include "quorate.backupPod" .) "true")) }}
-{{- /* Only the store shows whether the backup is new (adapters/backup/default_retention.hpp). */}}
-{{- if not $backup.keep }}{{ $_ := set $settings "keep_by_default" true }}{{ end }}
+{{- $settings = include "quorate.storeSettings" $backup | fromJson }}
+{{- if include "quorate.backupPod" . }}{{ $_ := set $settings "pod" (printf "%s-backup.%s" (include "quorate.name" .) .Release.Namespace) }}{{ end }}
 {{- else }}
 {{- $from := .Values.quorate.beginFrom }}
 {{- /* A single file is no store in which a backup could go on. */}}
@@ -164,8 +233,10 @@ release: {{ include "quorate.name" . }}
 {{- $backup := include "quorate.backup" . | fromYaml }}
 {{- $urls := list .Values.quorate.beginFrom.store }}
 {{- if or $backup.schedule $backup.continuous }}{{ $urls = append $urls $backup.store }}{{ end }}
+{{- $second := include "quorate.secondBackup" . | fromYaml }}
+{{- with $second.store }}{{ $urls = append $urls . }}{{ end }}
 {{- if compact $urls }}
-{{- range concat $backup.env .Values.controlPlane.statefulSet.env }}
+{{- range concat $backup.env ($second.env | default list) .Values.controlPlane.statefulSet.env }}
 {{- if regexMatch "(?i)ENDPOINT|_PROXY$" .name }}{{ $urls = append $urls (toString .value) }}{{ end }}
 {{- end }}
 {{- end }}

@@ -108,7 +108,9 @@ spec:
         - port: {{ . }}
         {{- end }}
     {{- end }}
-    {{- if and (or $backup.schedule $backup.continuous) (hasPrefix "s3://" $backup.store) (not $backup.credentials) }}
+    {{- $second := include "quorate.secondBackup" $ | fromYaml }}
+    {{- if or (and (or $backup.schedule $backup.continuous) (hasPrefix "s3://" $backup.store) (not $backup.credentials))
+          (and (hasPrefix "s3://" ($second.store | default "")) (not $second.credentials)) }}
     # The credentials of the node's role, and those of EKS Pod Identity.
     - ports: [{port: 80}]
       to: [{ipBlock: {cidr: 169.254.169.254/32}}, {ipBlock: {cidr: 169.254.170.23/32}}]

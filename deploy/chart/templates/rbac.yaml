@@ -93,6 +93,13 @@ rules:
     resourceNames: [{{ quote $backup.credentials }}]
     verbs: [get, list, watch]
   {{- end }}
+  {{- with (include "quorate.secondBackup" . | fromYaml).credentials }}
+  # The credentials of the second store.
+  - apiGroups: [""]
+    resources: [secrets]
+    resourceNames: [{{ quote . }}]
+    verbs: [get, list, watch]
+  {{- end }}
   {{- with $backup.secrets }}
   # The Secrets that the backup holds.
   - apiGroups: [""]
