@@ -231,6 +231,11 @@ test('e2e-backup-defaults', executable('backup_defaults', 'backup_defaults_test.
     dependencies: [gtest_main_light, gmock, json, threads]),
   suite: 'e2e', env: {'QUORATE_E2E_ETCD': '3.6', 'QUORATE_BINARY': quorate.full_path()}, depends: quorate, timeout: 900)
 
+test('e2e-backup-stores', executable('backup_stores', 'backup_stores_test.cpp',
+    include_directories: root, link_with: [e2e_cluster, adapters_server_place],
+    dependencies: [gtest_main_light, gmock, json, threads]),
+  suite: 'e2e', env: {'QUORATE_E2E_ETCD': '3.6', 'QUORATE_BINARY': quorate.full_path()}, depends: quorate, timeout: 900)
+
 large_tests = executable('large', 'large_test.cpp', '../contract/disk/files.cpp',
   include_directories: root, override_options: together, link_with: e2e_support,
   dependencies: [gtest_main_light, json, threads])

@@ -52,6 +52,9 @@ test('salvage_ranking', executable('salvage_ranking_test', 'core/rules/salvage_r
 test('local_backup', executable('local_backup_test', 'core/rules/local_backup_test.cpp',
   include_directories: root, link_with: core_rules, dependencies: gtest_main), suite: ['unit', 'short'])
 
+test('backup_queue', executable('backup_queue_test', 'core/rules/backup_queue_test.cpp',
+  include_directories: root, dependencies: gtest_main), suite: ['unit', 'short'])
+
 test('former_store', executable('former_store_test', 'core/rules/former_store_test.cpp',
   include_directories: root, dependencies: gtest_main), suite: ['unit', 'short'])
 

@@ -38,6 +38,16 @@ struct Claims : testing::Test {
         writer.age = seconds(1);
         writer.written = {"b", minutes(1)};
     }
+    void back_up_twice() {
+        back_up();
+        for (agent::AgentStatus& one : agents) {
+            agent::BackupReport second = one.backup;
+            second.store = "s3://second";
+            second.progress.json = R"({"stored_until_us": 1})";
+            add_second(one.backup, second);
+            one.evidence.second_backup = one.evidence.backup;
+        }
+    }
     // Through JSON, as a command gets the reports.
     agent::ClusterStatus status() const {
         std::vector<agent::AgentStatus> answers;
@@ -66,7 +76,7 @@ TEST_F(Claims, ThatWereNotJudgedAreNotHealthy) {
 }
 
 TEST_F(Claims, NeedEverySingleResultAndAFreshOne) {
-    back_up();
+    back_up_twice();
     prompt = agent::prompt_of_kubectl("db", "");
     ASSERT_TRUE(is_healthy(status())) << text();
     const auto whole = agents;
@@ -190,6 +200,38 @@ TEST_F(Claims, GiveAReadingFromBeforeTheSnapshotNoBlame) {
     EXPECT_EQ(truth(HealthClaim::restorable), Truth::fails);
 }
 
+TEST_F(Claims, OfASecondStoreAreMadeOnlyIfThereIsOne) {
+    back_up();
+    EXPECT_EQ(truth(HealthClaim::second_store), Truth::not_made);
+    EXPECT_THAT(render_status(status(), Colour::none, "", Detail::verbose),
+                testing::Not(HasSubstr("second")));
+    back_up_twice();
+    EXPECT_EQ(truth(HealthClaim::second_store), Truth::holds);
+    EXPECT_THAT(text(), HasSubstr("\nsecond backup to s3://second: has every change up to "));
+}
+
+TEST_F(Claims, OfASecondStoreNeedItsOwnSnapshot) {
+    back_up_twice();
+    agents[0].evidence.second_backup = agent::BackupEvidence{};
+    EXPECT_EQ(truth(HealthClaim::restorable), Truth::holds);
+    EXPECT_EQ(truth(HealthClaim::second_store), Truth::fails);
+    EXPECT_THAT(text(), HasSubstr("ago; the second backup has a problem\n"));
+    EXPECT_THAT(text(), HasSubstr("replica 0: it finds no backup of this cluster in s3://second"));
+}
+
+TEST_F(Claims, OfASecondStoreAreUnknownUnderALeaderOfAnEarlierRelease) {
+    back_up_twice();
+    agents[1].backup.second.clear();
+    EXPECT_EQ(truth(HealthClaim::restorable), Truth::holds);
+    EXPECT_EQ(truth(HealthClaim::second_store), Truth::unknown);
+}
+
+TEST_F(Claims, NameAQueueThatAFormerLeaderStillHas) {
+    back_up();
+    agents[2].backup.queues = {{.size = Bytes{2048}}};
+    EXPECT_THAT(text(), HasSubstr("\n  replica 2 still has 2.0 KiB of changes to send\n"));
+}
+
 TEST_F(Claims, OfOneAgentNeedOnlyItsOwnEvidence) {
     EXPECT_TRUE(all_hold(own_claims(agents[0])));
     refute(0, Check::agent_port);
@@ -209,6 +251,13 @@ struct Losses : Claims {
         }
     }
 };
+
+TEST_F(Losses, InTheSecondStoreAreAProblemToo) {
+    back_up_twice();
+    agents[0].evidence.second_backup->state.left_snapshot = "a";
+    refute(0, Check::second_backup_read);
+    EXPECT_THAT(text(), HasSubstr("s3://second has acknowledged writes that it lacks"));
+}
 
 TEST_F(Losses, InAFolderAreAProblemWithBothStepsAlsoInPods) {
     set_aside("other-history");

@@ -106,6 +106,8 @@ TEST_F(Fleet, ReadyPodsOfAReleaseWithoutConditionsAreNotCountedAsDown) {
 
 TEST_F(Fleet, EachCheckOfEachAgentIsNeeded) {
     back_up();
+    for (agent::AgentStatus& one : agents)
+        add_second(one.backup, one.backup);
     ASSERT_EQ(row().state, FleetState::healthy);
     for (agent::AgentStatus& one : agents)
         for (CheckResult& check : one.evidence.results) {

@@ -20,6 +20,8 @@ SharedConfig config_with_every_part() {
     config.signing_key = "key";
     config.backup = agent::BackupSettings{.enabled = true, .store = "s3://backups"};
     config.credentials = {{"AWS_SECRET_ACCESS_KEY", "secret"}};
+    config.second_backup = agent::BackupSettings{.enabled = true, .store = "s3://second"};
+    config.second_credentials = {{"AWS_SECRET_ACCESS_KEY", "another"}};
     config.generations[OperationId{7}] = {{"/etcd", Ordinal{2}, {{"quota", ""}}, {"quota"}},
                                           Instant{5}};
     config.adopted = {{"a", "https://a:2380", "https://a:2379"}};
@@ -34,6 +36,23 @@ TEST(SharedConfig, GivesTheBackupNoVariableThatRunsAProgram) {
     ASSERT_TRUE(agent::write_credentials(dir.path(), {{"PATH", "x"}}));
     EXPECT_EQ(store_variables(settings, dir.path()).value(),
               (agent::Variables{{"AWS_REGION", "eu"}}));
+}
+
+TEST(SharedConfig, GivesTheBackupTheVariablesOfAzureAndGoogle) {
+    const test::TempDir dir;
+    const agent::BackupSettings settings{
+        .environment = {{"GOOGLE_APPLICATION_CREDENTIALS", "/key"}}};
+    ASSERT_TRUE(agent::write_credentials(dir.path(), {{"AZURE_CLIENT_SECRET", "secret"}}));
+    EXPECT_EQ(store_variables(settings, dir.path()).value(),
+              (agent::Variables{{"GOOGLE_APPLICATION_CREDENTIALS", "/key"},
+                                {"QUORATE_STORE_SECRETS_DIR", dir.path()}}));
+}
+
+// The backup of 1df5d050 does not start with a key and a schedule in `drill`.
+TEST(SharedConfig, HidesTheDrillsOfAnEncryptedBackupFromEarlierReleases) {
+    const agent::BackupSettings settings{.store = "/b", .drill = "7d", .encrypt_to = {"age1a"}};
+    EXPECT_NE(settings_text(settings).find(R"("drill": "")"), std::string::npos);
+    EXPECT_TRUE(agent::parse_backup_settings(settings_text(settings), "").value() == settings);
 }
 
 TEST(SharedConfig, ComesBackFromItsTexts) {
