@@ -9,6 +9,8 @@ import json
 import lzma
 import os
 import pathlib
+import pty
+import random
 import re
 import shutil
 import socket
@@ -16,6 +18,7 @@ import subprocess
 import sys
 import tempfile
 import time
+import termios
 import unittest
 import zipfile
 
@@ -46,6 +49,12 @@ def until(what, condition):
         if time.monotonic() > deadline:
             raise AssertionError(f"waited in vain for {what}")
         time.sleep(0.1)  # the poll period
+
+
+def free_port_base():
+    """Below the range of outgoing connections."""
+    used = {int(port, 16) for port in re.findall(r":([0-9A-F]{4}) ", pathlib.Path("/proc/net/tcp").read_text())}
+    return random.choice([base for base in range(9000, 10000, 10) if used.isdisjoint(range(base, base + 10))])
 
 
 def contents_of(folder):
@@ -122,7 +131,8 @@ class WithEtcd(unittest.TestCase):
 class Endpoints(WithEtcd):
     def test_each_command_takes_a_list_whose_first_member_is_down(self):
         (member,) = self.cluster("a")
-        for listed in (f"{self.reserve_address()}, {member.address}", f"http://{self.reserve_address()},http://{member.address}/"):
+        down = self.reserve_address()
+        for listed in (f"{down}, {member.address}", f"http://{down},http://{member.address}/"):
             self.assertEqual(as_json("usage", "--endpoint", listed)["total"]["keys"], 1)
             self.assertEqual(as_json("backup", "create", self.store, "--endpoint", listed)["keys"], 1)
             self.assertIn(attempt(QUORATE, "check", "--endpoint", listed).returncode, (0, FINDINGS))
@@ -142,7 +152,8 @@ class Endpoints(WithEtcd):
 
     def test_the_backup_goes_on_with_a_member_that_was_not_named(self):
         first, second, _ = self.cluster("a", "b", "c")
-        self.start(QUORATE, "backup", "follow", self.store, "--endpoint", f"http://{first.address}", "--workplace", self.here)
+        self.start(QUORATE, "backup", "follow", self.store, "--endpoint", f"http://{first.address}",
+                   "--workplace", self.here)
         self.await_revision(4)
         first.stop()
         second.etcdctl("put", "second", "value")
@@ -199,6 +210,16 @@ class Salvage(WithEtcd):
         self.assertEqual(as_json("backup", "verify", self.store)["keys"], 30)
         self.assert_exits(FINDINGS, f"quorate backup create STORE --data {self.data}", "check", "--data", self.data)
 
+    def test_a_cluster_begins_from_an_archive_of_such_a_directory(self):
+        shutil.copy(self.here / "early.db", self.db)
+        run("tar", "--create", "--gzip", "--file", self.here / "a.tgz", "--directory", self.data, "member")
+        place = ("--dir", self.here / "new")
+        self.addCleanup(attempt, QUORATE, "down", *place)
+        run(QUORATE, "up", *place, "--detach", "--replicas", "1", "--port-base", str(free_port_base()),
+            "--etcd", shutil.which("etcd"), "--from", self.here / "a.tgz")
+        run(QUORATE, "wait", *place, "--timeout", "2m")
+        self.assertEqual(as_json("usage", *place)["total"]["keys"], 30)
+
     def test_a_damaged_log_is_read_up_to_the_damage_with_consent(self):
         shutil.copy(self.here / "early.db", self.db)
         (segment,) = self.data.glob("member/wal/*.wal")
@@ -244,7 +265,8 @@ class Files(WithEtcd):
         run("age", "--encrypt", "--identity", key, "--output", file, self.db)
         for verb in ("check", "usage"):
             self.assertIn("with --identity", attempt(QUORATE, verb, "--snapshot-file", file).stderr)
-            self.assertIn("give another file", attempt(QUORATE, verb, "--snapshot-file", file, "--identity", other).stderr)
+            wrong = attempt(QUORATE, verb, "--snapshot-file", file, "--identity", other)
+            self.assertIn("give another file", wrong.stderr)
             run(QUORATE, verb, "--snapshot-file", file, "--identity", key)
 
 
@@ -283,7 +305,22 @@ class Stores(WithEtcd):
         for name in ("etcd", "etcdutl"):
             (package / name).write_text('#!/bin/sh\n[ "$1" = --version ] && echo "etcd Version: 3.7.1"\n')
             (package / name).chmod(0o755)
-        self.assertIn(f"etcd {made['etcd_version']} restored it", run(package / "quorate", "backup", "verify", self.store))
+        printed = run(package / "quorate", "backup", "verify", self.store)
+        self.assertIn(f"etcd {made['etcd_version']} restored it", printed)
+
+    def test_verify_shows_on_a_terminal_which_step_takes_long(self):
+        self.create()
+        slow = self.folder("slow")
+        (slow / "etcd").symlink_to(shutil.which("etcd"))
+        (slow / "etcdutl").write_text('#!/bin/sh\nexec tail --follow --pid="$PPID" /dev/null\n')
+        (slow / "etcdutl").chmod(0o755)
+        ours, theirs = (self.enterContext(open(end, "r+b", buffering=0)) for end in pty.openpty())
+        termios.tcsetwinsize(theirs, (24, 100))
+        os.set_blocking(ours.fileno(), False)
+        verify = self.enterContext(subprocess.Popen([QUORATE, "backup", "verify", self.store, "--etcd", slow / "etcd"],
+                                                    stderr=theirs, env=os.environ | {"TERM": "xterm"}))
+        self.addCleanup(verify.terminate)
+        until("the bar", lambda: b"restoring the snapshot [#" in (ours.read(4096) or b""))
 
     def test_an_encrypted_backup_is_copied_without_its_key(self):
         key, copy = self.here / "key", self.folder("copy")

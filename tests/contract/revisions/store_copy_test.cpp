@@ -11,6 +11,7 @@
 #include "adapters/backup/manifest.hpp"
 #include "adapters/backup/tail.hpp"
 #include "adapters/base/sha256.hpp"
+#include "adapters/base/transfer.hpp"
 
 namespace quorate::backup {
 namespace {
@@ -140,6 +141,19 @@ TEST_F(Copy, ReadsSeveralObjectsAtOnce) {
         return unavailable("is read alone", name);
     };
     EXPECT_TRUE(copy());
+}
+
+TEST_F(Copy, ReportsItsProgressToTheEnd) {
+    static std::vector<std::pair<std::uint64_t, std::uint64_t>> reports;
+    reports.clear();
+    Transfer::watch_with([](const char*, std::uint64_t done, std::uint64_t total) {
+        if (total != 0) reports.emplace_back(done, total);
+    });
+    ASSERT_TRUE(copy());
+    Transfer::watch_with(nullptr);
+    ASSERT_GE(reports.size(), 2U);
+    EXPECT_LT(reports.front().first, reports.front().second);
+    EXPECT_EQ(reports.back().first, reports.back().second);
 }
 
 TEST_F(Copy, ShowsNoSnapshotUntilAllOfItIsThere) {
