@@ -48,6 +48,10 @@ configure_up() { configure "$up_build" -Doptimization=0 -Ddebug=false; }
 build() {
     local dir=$1
     shift
+    # ccache knows a compiler by its name. If c++ is a script, ccache would take precompiled headers only from a
+    # checkout with the same file times, and so a second checkout would compile everything again. Only GCC gets
+    # this option (tools/precompiled/meson.build).
+    if grep -q -e -fpch-preprocess "$dir/build.ninja"; then local -x CCACHE_COMPILERTYPE=gcc; fi
     [[ $(ninja -C "$dir" -n "$@" 2>&1) == *'no work to do'* ]] && return
     ninja -C "$dir" -j "$(build_jobs)" "$@" >&2 || die "the build in $dir failed: the first error is above"
 }
