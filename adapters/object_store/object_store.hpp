@@ -38,8 +38,9 @@ struct Object {
 };
 
 // read(), read_from() and remove() may be called from up to `parallel_calls_max` threads at once.
-// The calls run in parallel, and none waits for the sink of another. The stores that open_store()
-// returns allow the other calls meanwhile, too; each Upload belongs to one thread.
+// The calls run in parallel, and none waits for the sink of another, except in a store that is read
+// through a pod (remote.hpp). The stores that open_store() returns allow the other calls meanwhile,
+// too; each Upload belongs to one thread.
 class ObjectStore {
   public:
     virtual ~ObjectStore() = default;

@@ -15,6 +15,7 @@
 #include <map>
 #include <optional>
 #include <ostream>
+#include <semaphore>
 #include <utility>
 
 #include "adapters/base/files.hpp"
@@ -29,6 +30,8 @@ enum class Frame : char { data = 'D', done = 'E', refused = 'R', unavailable = '
 
 constexpr std::size_t frame_header_size = 9;
 constexpr std::size_t frame_size_max = std::size_t{1} << 20;
+// Each connection is a process in a pod of etcd, and counts against that pod's memory.
+constexpr std::ptrdiff_t remote_connections_max = 3;
 constexpr timeval remote_silence_max{.tv_sec = 60, .tv_usec = 0};
 
 std::map<std::string, std::vector<std::string>>& remote_commands() {
@@ -178,16 +181,19 @@ class RemoteStore final : public ObjectStore {
     }
 
     Result<void> ask(const std::string& request, const Sink& to) {
+        unused_.acquire();
         auto connection = connections_.take();
         if (!connection) connection = std::make_unique<RemoteConnection>(url_, command_);
         auto answered = connection->ask(request, to);
         connections_.put_back(std::move(connection));
+        unused_.release();
         return answered;
     }
 
     const std::string url_;
     const std::vector<std::string> command_;
     Pool<RemoteConnection> connections_;
+    std::counting_semaphore<remote_connections_max> unused_{remote_connections_max};
 };
 
 }  // namespace

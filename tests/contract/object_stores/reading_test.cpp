@@ -56,7 +56,8 @@ struct EveryStore : ScriptedS3 {
         if (kind == "rclone") return "rclone:disk:" + folder.string();
         if (kind == "directory") return folder;
         const std::string in_other_process = "container://" + folder.string();
-        reach_through(in_other_process, {test::quorate_binary(), "backup", "serve", folder});
+        reach_through(in_other_process, {"sh", "-c", R"(echo >>"$2"; exec "$0" backup serve "$1")",
+                                         test::quorate_binary(), folder, dir / "starts"});
         return in_other_process;
     }
 
@@ -102,7 +103,8 @@ TEST_P(Reading, AllThreadsAreInTheirSinksAtOnceAndConnectionsAreUsedAgain) {
         return on_each_thread([&](const std::string& name) -> std::string {
             std::string all;
             const auto read = store->read(name, [&](std::string_view bytes) -> Result<void> {
-                if (all.empty() && !sinks.meet()) return refused("waits for others", name);
+                if (all.empty() && kind != "remote" && !sinks.meet())
+                    return refused("waits for others", name);
                 all += bytes;
                 return {};
             });
@@ -131,6 +133,12 @@ TEST_P(Reading, ASinkThatFailsIsNotCalledAgainAndItsFailureIsReturned) {
     EXPECT_EQ(read.error().cause, FailureCause::cancelled);
     EXPECT_EQ(calls, 1);
     EXPECT_EQ(get_from(*store, "b", 2), "all");
+}
+
+TEST_F(EveryStore, ThreadsStartFewProgramsInAPod) {
+    const auto store = *open_store(url_of("remote"));
+    on_each_thread([&](const std::string& name) { return get(*store, name); });
+    EXPECT_LE(fs::file_size(dir / "starts"), 3);
 }
 
 TEST_F(EveryStore, ServersAreAskedForARange) {
