@@ -179,8 +179,6 @@ Result<void> follow(BackupFollowArguments arguments) {
     if (!schedule) return refuse("--schedule: " + text_of(schedule.error()));
     const auto drills = backup::drills_of(arguments.drill);
     if (!drills) return refuse(text_of(drills.error()));
-    if (*drills && encrypts)
-        return refuse("--drill excludes --encrypt-to: a drill would need the private key");
     const auto identity = identity_in(arguments.identity_file, encrypts);
     if (!identity) return refuse(text_of(identity.error()));
     const bool keep_is_default = arguments.keep == "default";
@@ -321,7 +319,7 @@ void add_backup_follow(const Verb& backup) {
         "file with the CA and the settings to store with each snapshot; used by agents");
     verb.add_option("--drill", arguments->drill,
                     "when to test-restore the newest snapshot, in the format of --schedule; needs "
-                    "free space of twice the database size; not with --encrypt-to");
+                    "free space of twice the database size");
     verb.add_option("--etcd", arguments->etcd, "etcd binary for --drill; default: as for up")
         .needs("--drill");
     add_accept_loss(verb, arguments->accepted_losses).needs("--endpoint");
