@@ -29,6 +29,8 @@ core_rules = static_library('core_rules',
 core_claims = static_library('core_claims', 'rules/claims.cpp', 'rules/placement.cpp',
   'rules/backup/read_back.cpp',
   include_directories: root, link_with: core_base, dependencies: pure)
+core_merging = static_library('core_merging', 'rules/backup/merging.cpp',
+  include_directories: root, link_with: core_base, dependencies: pure)
 # What adapters ask while they carry out a command, or while no agent runs.
 core_process = static_library('core_process', 'rules/client_port.cpp', 'rules/first_process.cpp',
   include_directories: root, link_with: core_rules, override_options: together, dependencies: pure)

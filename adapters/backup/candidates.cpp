@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "adapters/backup/chain_reader.hpp"
 #include "adapters/backup/tail.hpp"
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/base/wording.hpp"
@@ -23,21 +24,18 @@ std::string keys_at_end(store::ObjectStore& store, const Manifest& snapshot,
                         const std::vector<Piece>& pieces,
                         const std::filesystem::path& private_key) {
     auto count = static_cast<std::int64_t>(snapshot.content.keys);
-    Revision counted = snapshot.content.revision;
-    const auto see = [&](const etcd::Change& change) {
-        if (change.revision <= counted) return;
+    if (pieces.empty()) return in_keys(count);
+    const auto see = [&](const etcd::Change& change, Instant) {
         if (change.deletes) --count;
         if (!change.deletes && revisions::version_of(change.record) == 1) ++count;
+        return Result<void>();
     };
-    for (const Piece& piece : pieces) {
-        revisions::LeaseTimes ignored;
-        if (pieces.size() > pieces_counted_max ||
-            !read_piece(store, piece, private_key, see, ignored))
-            return in_keys(static_cast<std::int64_t>(snapshot.content.keys)) + " and " +
-                   std::to_string(pieces.back().last.value - snapshot.content.revision.value) +
-                   " later changes";
-        counted = piece.last;
-    }
+    const Revision first = snapshot.content.revision;
+    if (pieces.size() > pieces_counted_max ||
+        !read_changes(store, {snapshot, pieces.back().last, {}, {}, pieces}, first, private_key,
+                      {see}))
+        return in_keys(static_cast<std::int64_t>(snapshot.content.keys)) + " and " +
+               std::to_string(pieces.back().last.value - first.value) + " later changes";
     return in_keys(count);
 }
 

@@ -358,6 +358,12 @@ BackupOutcome ContinuousBackup::follow(Tail tail) {
     lacks_room_for_changes_ = false;
     const Manifest& snapshot = tail_->snapshot();
     last_signer_ = snapshot.signer;
+    // Replicas copy the files of the local backup by their names, and its share bounds their
+    // number.
+    if (!options_.local && !options_.rules.snapshots_only) {
+        tail_->show_pieces([this](WrittenPiece piece) { merger_.keep_copy(std::move(piece)); });
+        merger_.run(options_.store, snapshot.origin, source_.protection);
+    }
     RunProgress& progress = report_.progress;
     progress.snapshot = snapshot.name;
     progress.snapshot_at = snapshot.taken_at;

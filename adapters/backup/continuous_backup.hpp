@@ -13,6 +13,7 @@
 #include "adapters/backup/drill.hpp"
 #include "adapters/backup/local_store.hpp"
 #include "adapters/backup/member.hpp"
+#include "adapters/backup/merger.hpp"
 #include "adapters/backup/retention.hpp"
 #include "adapters/backup/run_reporter.hpp"
 #include "adapters/backup/schedule.hpp"
@@ -128,6 +129,7 @@ class ContinuousBackup final : public BackupPorts {
     std::optional<Unfit> unfit_;
     bool lacks_room_for_changes_ = false;  // `tail_` gets no more, and waits for a new snapshot
 
+    Merger merger_{[this](const std::string& line) { report_.warn(line); }};
     StoreTask store_task_;  // is the last member, because it waits for its thread
 };
 

@@ -2,12 +2,15 @@
 
 #include <algorithm>
 #include <map>
+#include <utility>
 
+#include "adapters/backup/chain_reader.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/disk/bbolt.hpp"
 #include "adapters/disk/checksum.hpp"
 #include "adapters/revisions/kube_object.hpp"
+#include "adapters/revisions/merge.hpp"
 #include "core/rules/backup/deletion.hpp"
 
 namespace quorate::backup {
@@ -29,77 +32,76 @@ KeyVersion key_version(const revisions::RecordKey& key, std::string_view record,
     return version;
 }
 
-// A snapshot may have been taken beside a continuous backup that went on. Each revision is kept in
-// one stretch only, or the overlap would look like deletions in a gap.
-std::vector<Point> without_overlaps(const std::vector<Point>& newest_first) {
-    std::vector<Point> kept;
-    for (const Point& older : newest_first) {
-        const auto begins_within = [&](const Point& newer) {
-            const Origin &a = older.snapshot.origin, &b = newer.snapshot.origin;
-            const Revision first = newer.snapshot.content.revision;
-            return a.lineage == b.lineage && a.epoch == b.epoch &&
-                   a.etcd_cluster == b.etcd_cluster && older.snapshot.content.revision <= first &&
-                   first <= older.revision;
-        };
-        while (!kept.empty() && begins_within(kept.back()) && kept.back().revision < older.revision)
-            kept.pop_back();
-        const bool overlaps = !kept.empty() && begins_within(kept.back());
-        kept.push_back(overlaps ? point_at(older, kept.back().snapshot.content.revision) : older);
+// The history of some keys in one stretch. Of several writes in a row only the last one shows where
+// a deletion began, so a key that is written all the time takes no more memory than another.
+class KeyWrites {
+  public:
+    void add(KeyVersion version, const KeySelection& wanted) {
+        const std::size_t number = count_++;
+        const auto last = last_write_.find(version.key);
+        if (last != last_write_.end()) {
+            // opaque_namespace() lists the last writes of its key.
+            if (version.state == KeyState::live &&
+                !(version.is_opaque && version.key == wanted.name))
+                versions_.erase(last->second);
+            last_write_.erase(last);
+        }
+        if (version.state == KeyState::live) last_write_[version.key] = number;
+        versions_[number] = std::move(version);
     }
-    return kept;
-}
 
-// Reads the histories of some keys, from the newest stretch backwards, as far as it is needed.
+    std::vector<KeyVersion> in_order() && {
+        std::vector<KeyVersion> all;
+        for (auto& [number, version] : versions_)
+            all.push_back(std::move(version));
+        return all;
+    }
+
+  private:
+    std::map<std::size_t, KeyVersion> versions_;
+    std::map<std::string, std::size_t> last_write_;
+    std::size_t count_ = 0;
+};
+
+// The search for the deletion of some keys.
 struct DeletionSearch {
-    store::ObjectStore& store;
+    KeySelection wanted;
     const std::vector<Point>& newest_first;
-    const fs::path& private_key;
-    fs::path workplace;
 
     std::vector<KeyHistory> histories = {};  // the oldest first
     std::vector<DeletionRun> runs = {};      // the newest first
-    KubeRoots roots = {};                    // of all that was read
+    bool is_done = false;
+    std::optional<Point> before_last_change = {};  // only for one key
 
-    Result<void> run(const KeySelection& wanted) {
-        histories.clear();
-        for (const Point& stretch : newest_first) {
-            auto history = QUORATE_TRY(read(stretch, wanted));
-            histories.insert(histories.begin(), std::move(history));
-            runs = deletion_runs(histories);
-            if (!runs.empty() && !runs.front().may_begin_earlier) break;
+    // Of the stretch that is being read.
+    std::map<std::string, KeyVersion> at_first = {};
+    KeyWrites writes = {};
+    Revision last_change = {};
+
+    // `is_known_change`: the backup has the state before this record.
+    void see(const revisions::RecordKey& key, std::string_view record, Instant at,
+             bool is_known_change) {
+        if (is_done || !selects(wanted, revisions::user_key(record))) return;
+        KeyVersion version = key_version(key, record, at);
+        if (!is_known_change) {
+            at_first[version.key] = version;
+            return;
         }
-        return {};
+        if (!key.deletes && revisions::version_of(record) > 1) last_change = version.revision;
+        writes.add(std::move(version), wanted);
     }
 
-    Result<KeyHistory> read(const Point& stretch, const KeySelection& wanted) {
-        const Manifest& snapshot = stretch.snapshot;
-        KeyHistory history{{}, {}, snapshot.taken_at, stretch.revision};
-        const Scratch db(scratch_path(workplace, "deletion"));
-        QUORATE_TRY(fetch_snapshot(store, snapshot, db.path(), private_key));
-        std::map<std::string, KeyVersion> newest;
-        QUORATE_TRY(disk::walk_db(db.path(), [&](const disk::DbRecord& record) {
-            if (record.bucket != "key") return;
-            roots.note(revisions::user_key(record.value));
-            if (!selects(wanted, revisions::user_key(record.value))) return;
-            newest[std::string(revisions::user_key(record.value))] =
-                key_version(revisions::RecordKey(record.key), record.value, snapshot.taken_at);
-        }));
-        for (auto& [key, version] : newest)
+    void end_stretch(const Point& stretch) {
+        if (is_done) return;
+        KeyHistory history{
+            {}, std::exchange(writes, {}).in_order(), stretch.snapshot.taken_at, stretch.revision};
+        for (auto& [key, version] : std::exchange(at_first, {}))
             if (version.state != KeyState::absent) history.snapshot.push_back(std::move(version));
-        Revision reached = snapshot.content.revision;
-        for (const Piece& piece : stretch.pieces) {
-            const auto see = [&](const etcd::Change& change) {
-                roots.note(change.key);
-                if (change.revision > reached && change.revision <= stretch.revision &&
-                    selects(wanted, change.key))
-                    history.changes.push_back(
-                        key_version(revisions::key_of(change), change.record, piece.complete_at));
-            };
-            revisions::LeaseTimes ignored;
-            QUORATE_TRY(read_piece(store, piece, private_key, see, ignored));
-            reached = piece.last;  // the next piece may repeat some of these revisions
-        }
-        return history;
+        histories.insert(histories.begin(), std::move(history));
+        if (!before_last_change && last_change != Revision{})
+            before_last_change = point_at(stretch, Revision{last_change.value - 1});
+        runs = deletion_runs(histories);
+        is_done = !runs.empty() && !runs.front().may_begin_earlier;
     }
 
     bool has_seen(KeyState state) const {
@@ -112,6 +114,46 @@ struct DeletionSearch {
 
     Point point(RestorePosition position) const {
         return point_at(newest_first[histories.size() - 1 - position.history], position.revision);
+    }
+};
+
+// Reads each stretch once for all searches.
+struct StretchReader {
+    store::ObjectStore& store;
+    const fs::path& private_key;
+    fs::path workplace;
+    std::vector<DeletionSearch>& searches;
+    KubeRoots roots = {};  // of all that was read
+
+    // `older`: the stretch before it; null: there is none.
+    Result<void> read(const Point& stretch, const Point* older) {
+        const Manifest& snapshot = stretch.snapshot;
+        const Scratch db(scratch_path(workplace, "deletion"));
+        QUORATE_TRY(fetch_snapshot(store, snapshot, db.path(), private_key));
+        // The history in the snapshot is used as far as no older stretch has it with its times.
+        Revision known = QUORATE_TRY(revisions::compacted_revision(db.path()));
+        if (older != nullptr) known = std::max(known, older->revision);
+        QUORATE_TRY(disk::walk_db(db.path(), [&](const disk::DbRecord& record) {
+            if (record.bucket != "key") return;
+            const revisions::RecordKey key(record.key);
+            see(key, record.value, {}, key.place.main > known.value);
+        }));
+        const auto see_change = [&](const etcd::Change& change, Instant saved_at) {
+            see(revisions::key_of(change), change.record, saved_at, true);
+            return Result<void>();
+        };
+        QUORATE_TRY(
+            read_changes(store, stretch, snapshot.content.revision, private_key, {see_change}));
+        for (DeletionSearch& search : searches)
+            search.end_stretch(stretch);
+        return {};
+    }
+
+    void see(const revisions::RecordKey& key, std::string_view record, Instant at,
+             bool is_known_change) {
+        roots.note(revisions::user_key(record));
+        for (DeletionSearch& search : searches)
+            search.see(key, record, at, is_known_change);
     }
 };
 
@@ -148,11 +190,15 @@ std::string note_on_deletion(const std::string& key, const std::vector<DeletionR
     const auto larger = std::find_if(runs.begin() + 1, runs.end(), [&](const DeletionRun& earlier) {
         return earlier.keys > run.keys;
     });
-    const bool is_close = runs.size() > 1 && run.began_at <= runs[1].ended_at + deletion_pause_max;
+    const bool is_close =
+        runs.size() > 1 &&
+        (runs[1].ended_at == Instant{} || run.began_at <= runs[1].ended_at + deletion_pause_max);
     if (const auto other = larger == runs.end() && is_close ? runs.begin() + 1 : larger;
         other != runs.end())
         add("this is before the last deletion in " + key + " (keys: " + std::to_string(run.keys) +
-            "); for the state before the deletion at " + utc_text(other->began_at) +
+            "); for the state before " +
+            (other->began_at == Instant{} ? "an earlier deletion"
+                                          : "the deletion at " + utc_text(other->began_at)) +
             " (keys: " + std::to_string(other->keys) + "), use --revision " +
             std::to_string(other->before.revision.value));
     return note;
@@ -164,10 +210,11 @@ std::string name_of_keys(const KeySelection& keys) {
            (keys.kube_root == default_kube_root ? "" : " in " + keys.kube_root);
 }
 
-Result<std::optional<Point>> point_before_last_run(const KeySelection& wanted,
-                                                   const DeletionSearch& search) {
+Result<std::optional<Point>> point_before_last_run(const DeletionSearch& search,
+                                                   const KubeRoots& roots) {
+    const KeySelection& wanted = search.wanted;
     const DeletionRun& run = search.runs.front();
-    const bool is_namespace = search.roots.split(wanted.name).path.starts_with("namespaces/");
+    const bool is_namespace = roots.split(wanted.name).path.starts_with("namespaces/");
     if (run.opaque_keys > 0 && !run.is_in_gap && is_namespace)
         return std::unexpected(opaque_namespace(wanted.name, search));
     Point point = search.point(run.before);
@@ -195,16 +242,29 @@ Result<std::optional<Point>> before_deletion(store::ObjectStore& store,
                                              const std::vector<Point>& past_newest_first,
                                              const Moment& moment, const fs::path& private_key,
                                              const fs::path& workplace) {
-    const std::vector<Point> past = without_overlaps(past_newest_first);
-    DeletionSearch search{store, past, private_key,
-                          workplace.empty() ? fs::temp_directory_path() : workplace};
-    for (const KeySelection& wanted : deleted_keys(moment)) {
-        QUORATE_TRY(search.run(wanted));
-        if (!search.runs.empty()) return point_before_last_run(wanted, search);
+    std::vector<DeletionSearch> searches;
+    for (const KeySelection& wanted : deleted_keys(moment))
+        searches.push_back({wanted, past_newest_first});
+    StretchReader reader{store, private_key,
+                         workplace.empty() ? fs::temp_directory_path() : workplace, searches};
+    for (std::size_t i = 0; i < past_newest_first.size() && !searches.front().is_done; ++i) {
+        const bool is_oldest = i + 1 == past_newest_first.size();
+        QUORATE_TRY(
+            reader.read(past_newest_first[i], is_oldest ? nullptr : &past_newest_first[i + 1]));
+    }
+    for (const DeletionSearch& search : searches) {
+        const KeySelection& wanted = search.wanted;
+        if (!search.runs.empty()) return point_before_last_run(search, reader.roots);
         if (search.has_seen(KeyState::terminating))
             return refused("has no state from before the deletion of " + name_of_keys(wanted) +
                                " began: its oldest copy has a deletion timestamp already",
                            "the store");
+        if (auto point = search.before_last_change;
+            point && moment.or_last_change && wanted.kind == KeySelection::Kind::key) {
+            point->note = "has no deletion of " + wanted.name +
+                          ", so this is the state before its last change";
+            return point;
+        }
         if (!moment.deleted_kind && search.has_seen(KeyState::live)) break;
     }
     return std::optional<Point>();
@@ -221,7 +281,7 @@ Failure no_deletion(const Moment& moment, const Point& newest) {
                 (may_mean_prefix ? "For the keys below it, use --prefix. " : "") +
                 "A continuous backup needs a few seconds, so try again; if the backup ended "
                 "before the deletion, use --revision " +
-                revision,
+                revision + ". For keys that were overwritten, quorate history shows the revisions",
             "the store"};
 }
 

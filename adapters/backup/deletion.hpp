@@ -21,8 +21,7 @@ std::vector<KeySelection> deleted_keys(const Moment& moment);
 // The last state before the last deletion that `moment` means began. A name is not taken as a
 // prefix if the backup knows a key with that name. The point's note says what a person should know
 // about the choice.
-// `past_newest_first`: the stretches of one cluster's past. Each is a snapshot with its changes up
-// to `Point::revision`; later changes in its pieces are ignored.
+// `past_newest_first`: as find_past() returns it.
 // `workplace`: a directory with room for one database; empty: the directory for temporary files.
 // nullopt: there is no such deletion. Refused: an object is damaged or cannot be decrypted, or the
 // backup does not show where the deletion began.

@@ -66,21 +66,20 @@ Result<void> pack(const Give& give, const store::Sink& to) {
     return given ? packer.finish() : given;
 }
 
-Result<void> pack_and_encrypt(const Give& give, const std::vector<std::string>& public_keys,
-                              const store::Sink& to) {
+Result<void> encrypt(const Give& give, const std::vector<std::string>& public_keys,
+                     const store::Sink& to) {
     std::vector<std::string> command{"age", "--encrypt"};
     for (const std::string& key : public_keys)
         command.insert(command.end(), {"--recipient", key});
     auto age = QUORATE_TRY(store::ProgramFilter::start(command, to));
-    auto packed = pack(give, [&](std::string_view bytes) { return age->write(bytes); });
-    return packed ? age->finish() : packed;
+    auto given = give([&](std::string_view bytes) { return age->write(bytes); });
+    return given ? age->finish() : given;
 }
 
-}  // namespace
-
-Result<Stored> put_packed(store::ObjectStore& store, const std::string& name,
-                          const std::vector<std::string>& public_keys, const Give& give,
-                          const pki::SigningKey& key) {
+// `give`: writes compressed bytes.
+Result<Stored> put_protected(store::ObjectStore& store, const std::string& name,
+                             const std::vector<std::string>& public_keys, const Give& give,
+                             const pki::SigningKey& key) {
     auto upload = QUORATE_TRY(store.create(name));
     Sha256 hash;
     Stored stored;
@@ -89,7 +88,7 @@ Result<Stored> put_packed(store::ObjectStore& store, const std::string& name,
         stored.size += bytes.size();
         return upload->write(bytes);
     };
-    QUORATE_TRY(public_keys.empty() ? pack(give, sink) : pack_and_encrypt(give, public_keys, sink));
+    QUORATE_TRY(public_keys.empty() ? give(sink) : encrypt(give, public_keys, sink));
     stored.sha256 = hex_of(hash.finish());
     if (!key.pem.empty()) {
         const auto signature = QUORATE_TRY(pki::sign(key, signed_part_of(name, stored.sha256)));
@@ -99,6 +98,70 @@ Result<Stored> put_packed(store::ObjectStore& store, const std::string& name,
     }
     QUORATE_TRY(upload->finish());
     return stored;
+}
+
+// Gives the compressed bytes.
+Result<void> read_decrypted(store::ObjectStore& store, const Packed& packed,
+                            const std::filesystem::path& private_key, const store::Sink& to) {
+    if (packed.encrypted && private_key.empty())
+        return failure_of(FailureCause::needs_key,
+                          "is encrypted; specify the private key file with --identity",
+                          packed.object);
+    std::unique_ptr<store::ProgramFilter> age;
+    if (packed.encrypted) {
+        auto started = QUORATE_TRY(store::ProgramFilter::start_decryption(private_key, to));
+        age = std::move(started);
+    }
+    Sha256 hash;
+    const store::Sink take = [&](std::string_view bytes) {
+        if (!packed.sha256.empty()) hash.add(bytes);
+        return age ? age->write(bytes) : to(bytes);
+    };
+    const auto explained = [&](const Failure& failure) {
+        if (failure.what.find("no identity matched") == std::string::npos)
+            return std::unexpected(failure);
+        return failure_of(FailureCause::needs_key,
+                          "was not encrypted to the key in " + private_key.string() +
+                              "; give another file with --identity",
+                          packed.object);
+    };
+    if (auto read = read_stored(store, packed, take); !read) return explained(read.error());
+    QUORATE_TRY(check_sha256(packed, hex_of(hash.finish())));
+    if (age)
+        if (auto whole = age->finish(); !whole) return explained(whole.error());
+    return {};
+}
+
+// `give`: writes the compressed bytes.
+Result<void> unpack(const Give& give, const Packed& packed, const store::Sink& to) {
+    std::uint64_t unpacked = 0;
+    store::Unpacker unpacker([&](std::string_view bytes) -> Result<void> {
+        unpacked += bytes.size();
+        if (unpacked <= packed.unpacked_max) return to(bytes);
+        return refused("is damaged: it unpacks to more than the " +
+                           std::to_string(packed.unpacked_max) + " bytes that it may have",
+                       packed.object);
+    });
+    auto read = give([&](std::string_view bytes) { return unpacker.write(bytes); });
+    if (read) read = unpacker.finish();
+    if (read || read.error().where != "zstd") return read;
+    return refused("is damaged: " + read.error().what, packed.object);
+}
+
+}  // namespace
+
+Result<Stored> put_packed(store::ObjectStore& store, const std::string& name,
+                          const std::vector<std::string>& public_keys, const Give& give,
+                          const pki::SigningKey& key) {
+    return put_protected(
+        store, name, public_keys, [&](const store::Sink& to) { return pack(give, to); }, key);
+}
+
+Result<Stored> put_compressed(store::ObjectStore& store, const std::string& name,
+                              const std::vector<std::string>& public_keys,
+                              std::string_view compressed, const pki::SigningKey& key) {
+    return put_protected(
+        store, name, public_keys, [&](const store::Sink& to) { return to(compressed); }, key);
 }
 
 Result<std::string> verify_packed(store::ObjectStore& store, const Packed& packed) {
@@ -115,48 +178,23 @@ Result<std::string> verify_packed(store::ObjectStore& store, const Packed& packe
 
 Result<void> read_packed(store::ObjectStore& store, const Packed& packed,
                          const std::filesystem::path& private_key, const store::Sink& to) {
-    if (packed.encrypted && private_key.empty())
-        return failure_of(FailureCause::needs_key,
-                          "is encrypted; specify the private key file with --identity",
-                          packed.object);
-    std::uint64_t unpacked = 0;
-    store::Unpacker unpacker([&](std::string_view bytes) -> Result<void> {
-        unpacked += bytes.size();
-        if (unpacked <= packed.unpacked_max) return to(bytes);
-        return refused("is damaged: it unpacks to more than the " +
-                           std::to_string(packed.unpacked_max) + " bytes that it may have",
-                       packed.object);
-    });
-    const store::Sink unpack = [&](std::string_view bytes) { return unpacker.write(bytes); };
-    std::unique_ptr<store::ProgramFilter> age;
-    if (packed.encrypted) {
-        auto started = QUORATE_TRY(store::ProgramFilter::start_decryption(private_key, unpack));
-        age = std::move(started);
-    }
-    Sha256 hash;
-    const store::Sink take = [&](std::string_view bytes) {
-        if (!packed.sha256.empty()) hash.add(bytes);
-        return age ? age->write(bytes) : unpack(bytes);
-    };
-    auto read = read_stored(store, packed, take);
-    const auto damaged = [&](const Failure& failure) {
-        return refused("is damaged: " + failure.what, packed.object);
-    };
-    const auto explained = [&](const Failure& failure) {
-        if (failure.what.find("no identity matched") == std::string::npos)
-            return std::unexpected(failure);
-        return failure_of(FailureCause::needs_key,
-                          "was not encrypted to the key in " + private_key.string() +
-                              "; give another file with --identity",
-                          packed.object);
-    };
-    if (!read)
-        return read.error().where == "zstd" ? damaged(read.error()) : explained(read.error());
-    QUORATE_TRY(check_sha256(packed, hex_of(hash.finish())));
-    if (age)
-        if (auto whole = age->finish(); !whole) return explained(whole.error());
-    if (auto whole = unpacker.finish(); !whole) return damaged(whole.error());
-    return {};
+    return unpack(
+        [&](const store::Sink& sink) { return read_decrypted(store, packed, private_key, sink); },
+        packed, to);
+}
+
+Result<std::string> fetch_compressed(store::ObjectStore& store, const Packed& packed,
+                                     const std::filesystem::path& private_key) {
+    std::string compressed;
+    QUORATE_TRY(read_decrypted(store, packed, private_key, [&](std::string_view bytes) {
+        compressed += bytes;
+        return Result<void>();
+    }));
+    return compressed;
+}
+
+Result<void> decompress(std::string_view compressed, const Packed& packed, const store::Sink& to) {
+    return unpack([&](const store::Sink& sink) { return sink(compressed); }, packed, to);
 }
 
 }  // namespace quorate::backup

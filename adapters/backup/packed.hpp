@@ -28,6 +28,11 @@ Result<Stored> put_packed(store::ObjectStore& store, const std::string& name,
                           const std::vector<std::string>& public_keys, const Give& give,
                           const pki::SigningKey& key = {});
 
+// The same for bytes that store::Packer has compressed already.
+Result<Stored> put_compressed(store::ObjectStore& store, const std::string& name,
+                              const std::vector<std::string>& public_keys,
+                              std::string_view compressed, const pki::SigningKey& key);
+
 struct Packed {
     std::string object;
     bool encrypted = false;
@@ -44,5 +49,9 @@ Result<std::string> verify_packed(store::ObjectStore& store, const Packed& packe
 // Refused: it is damaged, forged or too large, or it is encrypted and the key does not fit.
 Result<void> read_packed(store::ObjectStore& store, const Packed& packed,
                          const std::filesystem::path& private_key, const store::Sink& to);
+// Its two halves, for a reader that fetches on one thread and decompresses on another.
+Result<std::string> fetch_compressed(store::ObjectStore& store, const Packed& packed,
+                                     const std::filesystem::path& private_key);
+Result<void> decompress(std::string_view compressed, const Packed& packed, const store::Sink& to);
 
 }  // namespace quorate::backup

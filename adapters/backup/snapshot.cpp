@@ -8,6 +8,7 @@
 #include "adapters/backup/endorsement.hpp"
 #include "adapters/backup/manifest.hpp"
 #include "adapters/backup/packed.hpp"
+#include "adapters/backup/parallel.hpp"
 #include "adapters/backup/tail.hpp"
 #include "adapters/base/file_writer.hpp"
 #include "adapters/base/scratch.hpp"
@@ -344,8 +345,7 @@ std::vector<StoredBackup> stored_backups(const Listed& listed) {
         for (Fork& fork : all.back().ancestry)
             if (std::ranges::count(one.replaced_keys, fork.parent.signer) > 0)
                 fork.parent.signer = one.signer;
-        for (const Piece& piece : pieces_of(listed.objects, one))
-            all.back().changes.push_back({piece.last, piece.complete_at});
+        all.back().changes = times_of(listed.objects, one);
     }
     return all;
 }
@@ -354,15 +354,24 @@ Result<Listed> list_snapshots(store::ObjectStore& store, const std::vector<std::
     auto objects = QUORATE_TRY(store.objects());
     Listed listed;
     listed.objects = std::move(objects);
+    std::vector<std::string> names;
     for (const store::Object& object : listed.objects) {
         const std::string& name = object.name;
         if (is_unfinished(name, listed.objects)) listed.unfinished.push_back(name);
         // Other files may lie there, too. A name of ours begins with a time: 20261221T224956.
-        if (!name.ends_with(manifest_suffix) || name.size() < 9 || name[8] != 'T') continue;
-        const auto text = read_small(store, name);
+        if (name.ends_with(manifest_suffix) && name.size() >= 9 && name[8] == 'T')
+            names.push_back(name);
+    }
+    std::vector<Result<std::string>> texts(names.size());
+    QUORATE_TRY(in_parallel(names.size(), [&](std::size_t i) -> Result<void> {
+        texts[i] = read_small(store, names[i]);
         // A manifest that cannot be read now may be the newest, so no list is given without it.
-        if (!text && text.error().kind != FailureKind::refused)
-            return std::unexpected(text.error());
+        if (texts[i] || texts[i].error().kind == FailureKind::refused) return {};
+        return std::unexpected(texts[i].error());
+    }));
+    for (std::size_t i = 0; i < names.size(); ++i) {
+        const std::string& name = names[i];
+        const Result<std::string>& text = texts[i];
         auto manifest = text ? parse_manifest(*text, name) : std::unexpected(text.error());
         if (manifest && manifest_object(manifest->name) != name)
             manifest =
@@ -482,9 +491,24 @@ Result<void> delete_snapshot(store::ObjectStore& store, const std::vector<store:
                              const std::string& name) {
     // The manifest first: without it there is no snapshot.
     QUORATE_TRY(store.remove(manifest_object(name)));
-    for (const store::Object& object : objects_of(name, objects))
-        if (object.name != manifest_object(name) && belongs_to(object.name, name))
-            QUORATE_TRY(store.remove(object.name));
+    const auto own = objects_of(name, objects);
+    std::vector<Result<void>> removed(own.size());
+    const auto remove = [&](std::size_t i) -> Result<void> {
+        const std::string& object = own[i].name;
+        if (object == manifest_object(name) || !belongs_to(object, name)) return {};
+        removed[i] = store.remove(object);
+        if (removed[i] || removed[i].error().kind == FailureKind::refused) return {};
+        return removed[i];
+    };
+    Transfer transfer("deleting the snapshot and its changes");
+    QUORATE_TRY(in_parallel(own.size(), remove, [&](std::size_t begun) {
+        transfer.add(begun - transfer.done(), own.size());
+    }));
+    if (std::ranges::all_of(removed, [](const auto& one) { return one.has_value(); })) return {};
+    // A merge may have deleted pieces since the store was listed.
+    const auto left = QUORATE_TRY(store.objects());
+    for (std::size_t i = 0; i < own.size(); ++i)
+        if (!removed[i] && find(left, own[i].name) != nullptr) return removed[i];
     return {};
 }
 

@@ -6,7 +6,9 @@
 #include <utility>
 #include <variant>
 
+#include "adapters/backup/chain_reader.hpp"
 #include "adapters/backup/manifest.hpp"
+#include "adapters/backup/parallel.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/revisions/kube_roots.hpp"
@@ -135,7 +137,8 @@ Result<std::uint64_t> TailWriter::write(store::ObjectStore& to) {
         must_note_users_ = false;
         return 0;
     }
-    const auto size = write_piece(to, snapshot_, pending_, leases_, piece_time_, protection_);
+    const auto size =
+        write_piece(to, snapshot_, pending_, leases_, piece_time_, protection_, see_piece_);
     if (!size) {
         // Perhaps only the answer was lost: then there is an object of this name, for ever.
         piece_time_ = piece_time_ + milliseconds(1);
@@ -171,17 +174,20 @@ Result<bool> TailWriter::read_back(store::ObjectStore& store,
         unread_->reached = snapshot_.content.revision;
     }
     while (!unread_->pieces.empty()) {
-        const Piece& piece = unread_->pieces.front();
+        std::deque<Piece>& pieces = unread_->pieces;
+        const auto after =
+            pieces.begin() + std::min<std::ptrdiff_t>(std::ssize(pieces), requests_at_once);
+        Point part{
+            snapshot_, std::min((after - 1)->last, unread_->last), {}, {}, {pieces.begin(), after}};
         revisions::LogHash log;
-        revisions::LeaseTimes ignored;
-        const auto add = [&](const etcd::Change& change) {
-            if (change.revision > unread_->reached && change.revision <= unread_->last)
-                log.add(revisions::key_of(change), change.record);
+        const auto add = [&](const etcd::Change& change, Instant) {
+            log.add(revisions::key_of(change), change.record);
+            return Result<void>();
         };
-        QUORATE_TRY(read_piece(store, piece, {}, add, ignored));
+        QUORATE_TRY(read_changes(store, part, unread_->reached, {}, {add}));
         unread_->log.append(log);
-        unread_->reached = piece.last;
-        unread_->pieces.pop_front();
+        unread_->reached = part.revision;
+        pieces.erase(pieces.begin(), after);
         if (clock::since_boot() >= end) return false;
     }
     return true;

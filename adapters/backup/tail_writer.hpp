@@ -73,6 +73,8 @@ class TailWriter {
     // Objects of Kubernetes are due at once, and after a minute also what its control plane renews
     // all the time. These would cost an object each few seconds.
     bool is_due() const;
+    // From now on `see` gets each piece that write() has written.
+    void show_pieces(SeeWrittenPiece see) { see_piece_ = std::move(see); }
     // Writes what was taken, and returns its size there, in bytes.
     Result<std::uint64_t> write(store::ObjectStore& to);
 
@@ -127,6 +129,7 @@ class TailWriter {
     Instant written_until_;
     Instant written_at_;  // since boot
     bool is_urgent_ = false;
+    SeeWrittenPiece see_piece_;
     KubeRoots roots_;  // those that were looked up
 };
 

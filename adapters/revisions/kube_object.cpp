@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 
+#include "adapters/base/utc_stamp.hpp"
 #include "adapters/disk/proto_reader.hpp"
 #include "adapters/json/reader.hpp"
 
@@ -135,6 +136,43 @@ std::optional<KubeObject> read_kube_object(std::string_view value) {
         return from_protobuf(value.substr(protobuf_magic.size()));
     if (value.starts_with('{')) return from_json_text(value);
     return std::nullopt;
+}
+
+// The field numbers are those of runtime.Unknown, ObjectMeta, ManagedFieldsEntry and Timestamp in
+// the files generated.proto of k8s.io/apimachinery.
+KubeManagers read_kube_managers(std::string_view value) {
+    constexpr std::uint64_t raw = 2, metadata = 1, managed_fields = 17, manager = 1, time = 4;
+    constexpr std::uint64_t seconds_max = 253'402'300'799;  // in the year 9999
+    KubeManagers managers;
+    if (value.starts_with('{')) {
+        const auto json = parse_json(value);
+        for (const auto& entry : json_field(json_field(json, "metadata"), "managedFields"))
+            managers.push_back(
+                {json_string(json_field(entry, "manager")),
+                 parse_rfc3339(json_string(json_field(entry, "time"))).value_or(Instant{})});
+    }
+    if (!value.starts_with(protobuf_magic)) return managers;
+    value.remove_prefix(protobuf_magic.size());
+    disk::ProtoReader reader(proto_bytes(proto_bytes(value, raw), metadata));
+    for (disk::ProtoField entry; reader.next(entry);) {
+        if (entry.number != managed_fields) continue;
+        disk::ProtoField first;
+        const bool has_time = disk::ProtoReader(proto_bytes(entry.bytes, time)).next(first) &&
+                              first.number == 1 && first.value <= seconds_max;
+        managers.push_back(
+            {std::string(proto_bytes(entry.bytes, manager)),
+             Instant{} + seconds(has_time ? static_cast<std::int64_t>(first.value) : 0)});
+    }
+    return managers;
+}
+
+bool is_kube_secret(std::string_view key, std::string_view value) {
+    constexpr std::uint64_t type = 1, kind = 2;
+    if (key.contains("/secrets/")) return true;
+    if (value.starts_with(protobuf_magic))
+        return proto_bytes(proto_bytes(value.substr(protobuf_magic.size()), type), kind) ==
+               "Secret";
+    return value.starts_with('{') && json_string(json_field(parse_json(value), "kind")) == "Secret";
 }
 
 bool is_opaque_kube_value(std::string_view value) {

@@ -1,40 +1,36 @@
-// A snapshot of etcd and the changes that came after it become a snapshot of a later revision. The
-// records are put one behind the other, as etcd would have written them; no etcd runs.
+// A snapshot of etcd becomes a snapshot of another revision. The records are put one behind the
+// other, as etcd would have written them; no etcd runs.
 #pragma once
 
-#include <cstdint>
 #include <filesystem>
-#include <map>
 
 #include "adapters/base/result.hpp"
-#include "adapters/etcd/client.hpp"
-#include "adapters/revisions/snapshot_writer.hpp"
+#include "adapters/revisions/change.hpp"
+#include "adapters/revisions/newest_changes.hpp"
 #include "core/base/ids.hpp"
-#include "core/base/instant.hpp"
 
 namespace quorate::revisions {
 
-class Merge {
-  public:
-    // `snapshot`: the file, which finish() replaces. `from`: its revision; `to`: the wanted one.
-    Merge(std::filesystem::path snapshot, Revision from, Revision to);
-
-    // Without this call the file becomes a database of the changes alone.
-    Result<void> begin();
-    // In the order of their revisions. What the file has already, and what is later than `to`, is
-    // left out.
-    void add(const etcd::Change& change);
-    // `leases`: what the leases of the changes were granted with. Refused: changes are missing.
-    Result<void> finish(const std::map<std::int64_t, Span>& leases);
-
-  private:
-    std::filesystem::path snapshot_;
-    Revision to_;
-    Revision reached_;
-    std::int64_t number_ = 0;  // the last change of `reached_`
-    bool gap_ = false;
-    bool is_whole_ = false;
-    SnapshotWriter writer_;
+struct Merge {
+    std::filesystem::path snapshot;
+    const NewestChanges& changes;
+    const LeaseTimes& leases;  // what the leases of the changes were granted with
+    Revision revision;         // that the changes lead to
 };
+
+// Replaces the snapshot by one of the later revision. If the changes are compacted, it counts as
+// compacted up to that revision. After a failure the snapshot may be gone.
+Result<void> merge_into_snapshot(const Merge& merge);
+
+// Leaves the snapshot as it is, and writes a database of the changes alone (compact.hpp takes
+// both).
+Result<void> write_changes_alone(const Merge& merge, const std::filesystem::path& to);
+
+// Replaces the snapshot by one of an earlier revision, from the history in it. Users stay as they
+// are. False: etcd had compacted that revision, and nothing was changed.
+Result<bool> rewind_snapshot(const std::filesystem::path& snapshot, Revision to);
+
+// The revision up to which etcd had compacted, or had begun to; 0: it never had.
+Result<Revision> compacted_revision(const std::filesystem::path& db);
 
 }  // namespace quorate::revisions

@@ -15,6 +15,7 @@ namespace {
 
 constexpr Span key_call_deadline = seconds(30);
 constexpr std::int64_t keys_per_read = 64;
+constexpr std::size_t leases_asked_singly_max = 16;
 // etcd counts the rest of the range for each page, so many small keys are read in larger pages.
 constexpr std::int64_t small_keys_per_read = 1024;
 constexpr std::size_t small_key_bytes = 8 << 10;
@@ -255,6 +256,16 @@ Result<CurrentKeys> read_current_keys(etcd::Client& member, const SavedKeys& sav
     QUORATE_TRY(read_named(member, names, current.keys));
     for (const std::string_view root : roots_with_services)
         QUORATE_TRY(read_prefix(member, std::string(root) + "services/specs/", current.keys));
+    // One list is cheaper than a question for each of many leases. Only the leader knows that a
+    // lease has expired before it is revoked; the keys of such a lease are deleted with it a moment
+    // later.
+    if (leases.size() > leases_asked_singly_max)
+        if (const auto listed = member.leases(key_call_deadline);
+            const auto* ids = std::get_if<std::vector<std::int64_t>>(&listed)) {
+            for (const std::int64_t id : *ids)
+                if (leases.contains(id)) current.leases.insert(id);
+            return current;
+        }
     for (const std::int64_t lease : leases) {
         const auto answer = member.lease_granted(lease, key_call_deadline);
         if (!std::holds_alternative<Span>(answer)) return call_failure(answer);

@@ -50,6 +50,7 @@ std::string RecordKey::bytes() const {
 std::string_view user_key(std::string_view record) { return text_of(record, 1); }
 std::string_view user_value(std::string_view record) { return text_of(record, 5); }
 
+std::int64_t created_of(std::string_view record) { return number_of(record, 2); }
 std::int64_t version_of(std::string_view record) { return number_of(record, 4); }
 std::int64_t lease_of(std::string_view record) { return number_of(record, 6); }
 

@@ -36,6 +36,7 @@ std::string_view user_key(std::string_view record);
 std::string_view user_value(std::string_view record);
 std::int64_t lease_of(std::string_view record);    // 0: none
 std::int64_t version_of(std::string_view record);  // 1: it creates its key
+std::int64_t created_of(std::string_view record);  // the revision that created its key
 struct KeyValue {
     std::string_view key;
     std::string_view value = {};

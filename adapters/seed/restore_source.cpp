@@ -165,12 +165,17 @@ Result<FetchedPoint> fetch_best(store::ObjectStore& store, backup::Listed listed
                                 const Warn& warn) {
     source.workplace = fs::absolute(to).parent_path();
     for (Revision wanted;;) {
-        const auto point = find_in_store(store, listed, source);
+        auto point = find_in_store(store, listed, source);
+        if (!point && !source.moment.deleted_key.empty() && point.error().where == source.place &&
+            point.error().kind == FailureKind::refused &&
+            point.error().cause == FailureCause::other)
+            point.error().cause = FailureCause::input;
         if (point) wanted = std::max(wanted, point->revision);
         const auto room = point ? check_room(to, point->snapshot.db_size) : Result<void>();
         if (!room) return std::unexpected(room.error());
-        const auto got = point ? backup::fetch_point(store, *point, to, source.private_key, changes)
-                               : std::unexpected(point.error());
+        const auto got =
+            point ? backup::fetch_point(store, *point, to, source.private_key, changes, source.keep)
+                  : std::unexpected(point.error());
         if (got) return FetchedPoint{*point, *got, wanted};
         const Failure& why = got.error();
         // Every other object would fail in the same way.
@@ -410,7 +415,9 @@ Result<Fetched> fetch_source(const RestoreSource& source, const fs::path& to, co
     const std::string later =
         point->revision == snapshot.content.revision
             ? std::string()
-            : " and the changes up to revision " + std::to_string(point->revision.value);
+            : (point->revision < snapshot.content.revision ? " as it was at revision "
+                                                           : " and the changes up to revision ") +
+                  std::to_string(point->revision.value);
     const std::vector<Loss> losses = losses_in_store(*best, *listed, source);
     return Fetched{snapshot.name + later,   snapshot.name,      point->revision, best->sha256,
                    snapshot.origin.lineage, point->complete_at, losses,          point->ancestry,

@@ -34,6 +34,7 @@ struct RestoreSource {
     Bytes quota = {};
     bool tls = true;
     bool is_adopted = false;
+    revisions::Keep keep = revisions::Keep::newest;  // as in backup::fetch_point
 };
 
 bool is_a_file(const RestoreSource& source);  // and not a store

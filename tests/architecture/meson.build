@@ -23,7 +23,7 @@ test('readme', python, args: [files('readme.py'), source_root], env: quiet, suit
 test('site', python, args: [files('built_site.py'), source_root], env: quiet, suite: ['architecture'], timeout: 300)
 test('words', python, args: [files('words.py'), source_root], env: quiet, suite: ['architecture', 'short'])
 test('symbols', python, args: [files('symbols.py'), nm, 'core', core_base, core_model, core_facts,
-  core_rules, core_lifecycles, core, core_consensus, core_server, core_process, core_checkup], env: quiet, suite: ['architecture', 'short'])
+  core_rules, core_lifecycles, core, core_consensus, core_server, core_process, core_checkup, core_merging], env: quiet, suite: ['architecture', 'short'])
 test('sim_symbols', python, args: [files('symbols.py'), nm, 'sim', core_engine, sim_apart, sim_enumerate, sim_lib],
   env: quiet, suite: ['architecture', 'short'])
 test('rules_doc', python, args: [files('../../tools/rules-doc'), core_dump, source_root],

@@ -58,6 +58,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t siz
     quorate::revisions::LeaseTimes leases;
     const auto see = [](const quorate::etcd::Change&) {};
     (void)read_piece(store, {"x", {}, {}, {}, false}, {}, see, leases);
+    (void)times_in(store, {"x", {}, quorate::Revision{100}, {}, false}, {});
     Manifest base;
     base.name = "x";
     pieces_of({{"x." + input, 1}}, base);

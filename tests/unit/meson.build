@@ -70,3 +70,6 @@ test('replay', executable('replay_test', 'replay/replay_test.cpp',
 test('sim_report', executable('sim_report_test', 'sim/lanes_test.cpp',
   include_directories: root, link_with: sim_lib, dependencies: gtest_main), suite: ['unit', 'short'])
 subdir('core/server')
+
+test('merging', executable('merging_test', 'core/rules/merging_test.cpp',
+  include_directories: root, link_with: core_merging, dependencies: gtest_main), suite: ['unit', 'short'])

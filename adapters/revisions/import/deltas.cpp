@@ -128,8 +128,12 @@ etcd::Change change_of(const Json& event) {
 
 class Applying {
   public:
-    Applying(Merge& merge, LeaseTimes& leases, KubeRoots roots)
-        : merge_(merge), leases_(leases), roots_(std::move(roots)) {}
+    // `from`: the revision of the snapshot.
+    Applying(NewestChanges& changes, Revision from, LeaseTimes& leases, KubeRoots roots)
+        : changes_(changes),
+          last_{from.value, INT64_MAX},
+          leases_(leases),
+          roots_(std::move(roots)) {}
 
     Result<void> take(const std::string& text, const Part& delta) {
         const std::string& object = delta.object;
@@ -147,8 +151,10 @@ class Applying {
         }
         if (revision_ != delta.last)
             return refused("its last revision differs from the one in its name", object);
-        return {};
+        return added_;
     }
+
+    bool has_gap() const { return has_gap_; }
 
     // The keys that exist at the end with a lease whose time was guessed, and that lease.
     const std::map<std::string, std::int64_t>& guessed() const { return guessed_; }
@@ -165,10 +171,18 @@ class Applying {
             guessed_[change.key] = change.lease;
         else
             guessed_.erase(change.key);
-        merge_.add(change);
+        const Place place = key_of(change).place;
+        if (place <= last_ || !added_) return;
+        // Over all keys revisions are dense: a missing number is a lost change.
+        has_gap_ |= place.main - 1 > last_.main;
+        last_ = place;
+        added_ = changes_.add(change);
     }
 
-    Merge& merge_;
+    NewestChanges& changes_;
+    Place last_;  // files may repeat changes
+    bool has_gap_ = false;
+    Result<void> added_;
     LeaseTimes& leases_;
     KubeRoots roots_;
     std::map<std::string, std::int64_t> guessed_;
@@ -249,10 +263,9 @@ Result<FromDeltas> merged(store::ObjectStore& store, const Part& full,
     if (!chain.empty()) {
         auto roots = read_kube_roots(base.path());
         if (!roots) return damaged_object(roots.error(), full.object);
-        Merge merge(base.path(), content->revision, done.revision);
-        QUORATE_TRY(merge.begin());
+        NewestChanges changes(base.path().string() + ".changes", content->revision, Keep::newest);
         LeaseTimes leases;
-        Applying applying(merge, leases, std::move(*roots));
+        Applying applying(changes, content->revision, leases, std::move(*roots));
         for (const Part& delta : chain) {
             const auto text = QUORATE_TRY(read_text(store, delta.object));
             QUORATE_TRY(applying.take(text, delta));
@@ -260,7 +273,13 @@ Result<FromDeltas> merged(store::ObjectStore& store, const Part& full,
         auto losses = losses_of_deltas(base.path(), applying.guessed());
         if (!losses) return damaged_object(losses.error(), full.object);
         done.losses = std::move(*losses);
-        if (auto finished = merge.finish(leases); !finished)
+        if (applying.has_gap())
+            return refused(
+                "changes before revision " + std::to_string(done.revision.value) + " are missing",
+                full.object);
+        QUORATE_TRY(changes.finish());
+        if (auto finished = merge_into_snapshot({base.path(), changes, leases, done.revision});
+            !finished)
             return damaged_object(finished.error(), full.object);
     }
     std::error_code error;

@@ -97,7 +97,10 @@ std::vector<DeletionRun> deletion_runs(const std::vector<KeyHistory>& oldest_fir
     WrittenAt written_last;  // among the keys of the run that is being extended
     const auto extends = [&](const DeletionRun& run, const DeletionStart& earlier) {
         if (earlier.before == run.before) return true;
-        return written_last <= earlier.before && run.began_at <= earlier.at + deletion_pause_max;
+        const bool has_times = run.began_at != Instant{} && earlier.at != Instant{};
+        return written_last <= earlier.before &&
+               (has_times ? run.began_at <= earlier.at + deletion_pause_max
+                          : earlier.before.revision.value + 1 == run.before.revision.value);
     };
     for (auto start = starts.rbegin(); start != starts.rend(); ++start) {
         if (runs.empty() || !extends(runs.back(), *start)) {

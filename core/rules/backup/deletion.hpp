@@ -25,7 +25,7 @@ struct KeyVersion {
     std::string key;
     KeyState state = KeyState::absent;
     Revision revision = {};
-    Instant at = {};           // when the backup had it, since the Unix epoch
+    Instant at = {};           // when the backup had it, since the Unix epoch; 0: not known
     std::uint64_t digest = 0;  // of the value
     bool has_lease = false;
     bool is_opaque = false;  // encrypted at rest, so `live` may hide a deletion timestamp
@@ -64,7 +64,8 @@ inline constexpr Span deletion_pause_max = seconds(60);
 
 // All runs, the newest first. Going back in time, a run ends at a pause, or where one of its keys
 // got its last value. Keys with a lease expire by themselves, so their deletions count only when no
-// other key was deleted.
+// other key was deleted. A deletion of unknown time, from the history in a snapshot, may be much
+// older than the next one, so the two are one run only if no other revision lies between them.
 std::vector<DeletionRun> deletion_runs(const std::vector<KeyHistory>& oldest_first);
 
 }  // namespace quorate

@@ -8,5 +8,9 @@ test('revisions', executable('revisions', 'archive_test.cpp', 'deltas_test.cpp',
 test('store-copy', executable('store_copy', 'store_copy_test.cpp',
   include_directories: root, link_with: adapters_backup_run, dependencies: [gtest_main, threads]), suite: 'contract')
 
+test('backup-history', executable('backup_history', 'history_test.cpp', 'merger_test.cpp',
+  include_directories: root, override_options: together,
+  link_with: [adapters_backup, test_etcd], dependencies: [gtest_main]), suite: 'contract', timeout: 150)
+
 test('local-store', executable('local_store', 'local_store_test.cpp',
   include_directories: root, link_with: adapters_backup, dependencies: [gtest_main]), suite: 'contract')

@@ -181,7 +181,7 @@ TEST_F(Tail, IsTheStoreAtEveryRevision) {
         expect_equal(Revision{revision});
     EXPECT_EQ(newest, find({})->revision.value);
     EXPECT_FALSE(find({.revision = Revision{newest + 1}}));
-    EXPECT_FALSE(find({.revision = Revision{base - 1}}));
+    expect_equal(Revision{base - 1});
 }
 
 TEST_F(Tail, IsProvenByEtcdsOwnHashWhateverWasCompacted) {
@@ -277,6 +277,7 @@ TEST_F(Tail, FindsADeletionThatHappenedWhileNoBackupRan) {
     must(client().erase("long", patience));
     must(client().put("long", "again", patience));
     must(client().erase("long", patience));
+    must(client().compact(must(client().put("later", "write", patience)), patience));
     const Manifest second = snapshot();
     write(5);
     follow(second, 10);

@@ -12,8 +12,8 @@ namespace {
 
 KeyHistory key_history(const std::string& snapshot, const std::string& changes,
                        std::int64_t first = 10) {
-    KeyHistory history{{}, {}, Instant{}, Revision{first}};
-    Instant now;
+    Instant now = Instant{} + seconds(1);
+    KeyHistory history{{}, {}, now, Revision{first}};
     const auto read = [&](const std::string& text, std::vector<KeyVersion>& to, int step) {
         std::istringstream words(text);
         for (std::string word; words >> word;) {
@@ -87,6 +87,13 @@ TEST(Deletion, MayBeginBeforeTheSnapshotThatItFollowsClosely) {
     EXPECT_FALSE(deletion_runs({key_history("+b", "... -b")})[0].may_begin_earlier);
     const auto runs = deletion_runs({key_history("+ab", "-a"), key_history("+b", "-b", 11)});
     EXPECT_EQ(runs[0].before, (RestorePosition{0, Revision{10}}));
+}
+
+TEST(Deletion, OfUnknownTimeJoinsAnotherOnlyAtTheNextRevision) {
+    KeyHistory history = key_history("+abc", "-a +x -b -c");
+    for (KeyVersion& change : history.changes)
+        change.at = {};
+    EXPECT_EQ(deletion_runs({history}).front().before.revision.value, 12);
 }
 
 }  // namespace
