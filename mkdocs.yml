@@ -65,6 +65,7 @@ nav:
           - docs/servers/backup.md
           - docs/kubernetes/backup.md
           - docs/stores.md
+          - docs/history.md
           - docs/partial-restore.md
           - docs/restore.md
           - docs/kubernetes/namespace-backup.md

@@ -119,6 +119,10 @@ foreach name, cases : {'partial-restore': '-Long*', 'partial-restore-long': 'Lon
     timeout: 900)
 endforeach
 
+test('e2e-history', executable('history', 'history_test.cpp',
+    include_directories: root, link_with: [e2e_cluster, adapters_backup], dependencies: [gtest_main_light, gmock, json, threads]),
+  suite: 'e2e', env: {'QUORATE_E2E_ETCD': '3.6', 'QUORATE_BINARY': quorate.full_path()}, depends: quorate, timeout: 900)
+
 # The backup on the replicas' own disks. The case with a small disk mounts one, so it has a process of its own.
 local_backup_tests = executable('local_backup', 'local_backup_test.cpp',
   include_directories: root, link_with: e2e_cluster, dependencies: [gtest_main_light, json, threads])

@@ -25,6 +25,7 @@ constexpr std::pair<const char*, const char*> value_names[] = {
     {"FILE",
      " --token-file --password-file --identity --cacert --cert --cert-key --hosts-file "
      "--snapshot-file --report --kubeconfig --tape --scenario --waivers "},
+    {"N|N..N", " --diff "},
     {"PATH", " --to --journal --kubectl "},
     {"RELEASE|PATH", " --etcd --through "},
     {"NAME",

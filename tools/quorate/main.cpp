@@ -31,6 +31,7 @@ void add_verbs(const quorate::cli::Verb& program) {
     add_status(program, directory_locator);
     add_check_also_of_any_etcd(program, directory_locator);
     add_usage_also_of_any_etcd(program, directory_locator);
+    add_history_also_of_any_etcd(program, directory_locator);
     add_wait(program, directory_locator);
     add_abort(program, directory_locator);
     add_explain_also_of_files(program, directory_locator);

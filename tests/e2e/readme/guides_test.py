@@ -26,6 +26,7 @@ TOUR = {
     "docs/check.md": [],
     "docs/certificates.md": [],
     "docs/servers/backup.md": [],
+    "docs/history.md": [],
     "docs/partial-restore.md": ["etcdctl put /app/a 1", "etcdctl put /app/b 2"],
     "docs/usage.md": [],
     "docs/settings.md": [],

@@ -10,6 +10,9 @@ test('cli', executable('cli_test', 'generations_test.cpp', 'shared_config_test.c
 test('fleet', executable('fleet_test', 'fleet_test.cpp',
   include_directories: root, link_with: quorate_cli, dependencies: [gtest_main, gmock, json]), suite: 'unit')
 
+test('history_text', executable('history_text_test', 'history_test.cpp',
+  include_directories: root, link_with: quorate_cli, dependencies: [gtest_main, gmock, json]), suite: 'unit')
+
 test('pages', executable('pages_test', 'pages_test.cpp',
   include_directories: root, link_with: adapters_status, dependencies: gtest_main), suite: 'unit')
 

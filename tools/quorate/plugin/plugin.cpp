@@ -21,6 +21,7 @@ void add_verbs(const Verb& program) {
     add_status(program, kubectl_locator);
     add_check(program, kubectl_locator);
     add_usage(program, kubectl_locator);
+    add_history(program, kubectl_locator);
     add_wait(program, kubectl_locator);
     add_abort(program, kubectl_locator);
     add_members(program);

@@ -55,6 +55,16 @@ Result<std::string> default_store(const Locator& locator) {
     return QUORATE_TRY(remote).store;
 }
 
+Result<std::string> store_for_keys(const Locator& locator, Remote& target,
+                                   const std::string& private_key) {
+    if (private_key.empty())
+        if (auto status = target.status(); status && status->backup.encrypted) {
+            status->backup.store.clear();
+            if (auto local = store_in(target, *status); !local.empty()) return local;
+        }
+    return default_store(locator);
+}
+
 std::string store_in(const Remote& target, const ClusterStatus& status) {
     const auto local = best_of(readable_copies(target, status.backup.local));
     return status.backup.store.empty() && local ? local->store : status.backup.store;

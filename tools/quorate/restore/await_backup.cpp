@@ -93,20 +93,24 @@ bool await_revision_in_backup(const std::string& place, const ServingMember& mem
     if (!listed) return false;
     const auto point =
         backup::find_point(**store, *listed, {.revision = revision}, {}, {}, {asker});
-    return point && point->snapshot.origin.lineage == member.origin.lineage &&
+    return point && point->snapshot.content.revision <= revision &&
+           point->snapshot.origin.lineage == member.origin.lineage &&
            point->snapshot.origin.epoch == member.origin.epoch;
 }
 
-void await_deletion_in_backup(Source& source, const ServingMember& member) {
-    if (source.moment.deleted_key.empty() || !source.name.empty()) return;
+void await_moment_in_backup(Source& source, const ServingMember& member) {
+    const Revision named = source.moment.revision;
+    if ((source.moment.deleted_key.empty() && named == Revision{}) || !source.name.empty()) return;
     const auto store = store::open_store(source.place);
     if (!store) return;
     const Revision served = member.client->status(seconds(10)).revision;
+    if (named > served) return;
     std::optional<Revision> stored;
     Polling(backup_delay_max, seconds(1)).until([&] {
         stored = stored_revision(**store, member.origin);
-        return !stored || *stored >= served;
+        return !stored || *stored >= (named == Revision{} ? served : named);
     });
+    if (named != Revision{}) return;
     // The member's history says nothing about a cluster or a timeline that was chosen by name.
     if (!stored || *stored >= served || !source.cluster.empty() || !source.timeline.empty()) return;
     const std::string behind = source.place + ": ends at revision " +

@@ -13,7 +13,8 @@ namespace quorate::cli {
 // If `source` asks for the state before a deletion, waits until its store has all that `member`
 // has now. If the store stays behind and the member's own history shows the deletion, the moment of
 // `source` becomes the store's newest state. Prints a warning whenever the store stays behind.
-void await_deletion_in_backup(Source& source, const ServingMember& member);
+// If `source` names a revision that the member has, waits until the store has it too.
+void await_moment_in_backup(Source& source, const ServingMember& member);
 
 // If `source` asks for a time, waits until its store shows the state at that time. Refused: the
 // backup of the member's cluster ends before it, and the cluster has gone on.

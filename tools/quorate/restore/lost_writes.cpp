@@ -86,6 +86,7 @@ Result<void> fetch_history(const LostWrites& lost, const std::string& private_ke
     Source source = QUORATE_TRY(from_cluster(
         restores->reach({lost.place, lost.name, private_key, {.revision = lost.last}})));
     source.workplace = to.parent_path();
+    source.keep = revisions::Keep::all;  // the two histories are compared record by record
     const auto fetched = fetch_source(source, to, warn);
     return fetched ? Result<void>() : unusable(fetched.error());
 }

@@ -5,6 +5,7 @@
 #include <charconv>
 #include <iostream>
 #include <nlohmann/json.hpp>
+#include <ranges>
 
 #include "adapters/base/files.hpp"
 #include "adapters/base/opened_files.hpp"
@@ -222,6 +223,29 @@ std::vector<std::string> changed_kube_roots(const PartialRestorePlan& plan, Kube
     return {changed.begin(), changed.end()};
 }
 
+std::vector<ReplacedValue> replaced_values(const PartialRestorePlan& plan, const SavedKeys& saved,
+                                           const CurrentKeys& current) {
+    std::vector<ReplacedValue> values;
+    for (const auto& [key, step] : plan.steps)
+        if (step.action == KeyAction::overwrite || step.action == KeyAction::keep) {
+            const KeyContent& now = current.keys.at(key);
+            values.push_back(
+                {key, now.modified, now.value.size(), saved.selected.at(key).value.size()});
+        }
+    return values;
+}
+
+// A value may be secret or huge, so the plan only says how to see it.
+std::string render_replaced_values(const PartialRestorePreview& preview) {
+    constexpr std::size_t listed_max = 5;
+    std::string text;
+    for (const ReplacedValue& one : preview.replaced | std::views::take(listed_max))
+        text += "Today " + escaped_key(one.key) + " has " + render_size(one.size) +
+                " of revision " + std::to_string(one.written.value) + "; the saved value has " +
+                render_size(one.saved_size) + ".\n";
+    return preview.compare.empty() ? text : text + "To compare them: " + preview.compare + "\n";
+}
+
 std::string render_exact_advice(const PartialRestorePreview& preview) {
     const auto& roots = preview.kube_roots;
     const std::string whose = roots.size() == 1
@@ -349,12 +373,13 @@ Result<PartialRestorePreview> preview_partial_restore(const PartialRestoreArgume
         backup::Moment deletion{.deleted_key = selection.name, .deleted_kind = selection.kind};
         if (selection.kind == KeySelection::Kind::kube_namespace)
             deletion.kube_root = QUORATE_TRY(newest_kube_root(arguments, source, folder));
+        deletion.or_last_change = true;
         source.moment = deletion;
     }
-    await_deletion_in_backup(source, member);
+    await_moment_in_backup(source, member);
     // An older state would also delete the keys that were made between it and that time.
     if (arguments.exact) QUORATE_TRY(await_time_in_backup(source, member));
-    QUORATE_TRY(as_input(check_source(source, warn)));
+    QUORATE_TRY(check_before_fetch(source));
     const auto fetched = QUORATE_TRY(fetch_keys(arguments, source, folder));
     const auto& [whole, saved] = fetched;
     QUORATE_TRY(check_consent_to_deletions(arguments, fetched));
@@ -372,6 +397,7 @@ Result<PartialRestorePreview> preview_partial_restore(const PartialRestoreArgume
     PartialRestorePreview preview{arguments, whole.plan, whole.at, whole.other, {}, planned_at};
     preview.keys = plan_partial_restore(saved, *current, options);
     preview.kube_roots = changed_kube_roots(preview.keys, saved.roots);
+    preview.replaced = replaced_values(preview.keys, saved, *current);
     if (!preview.keys.blocking_namespace.empty())
         return fail_while_terminating(preview.keys.blocking_namespace);
     if (!preview.keys.transactions.empty())
@@ -422,7 +448,7 @@ std::string render(const PartialRestorePreview& preview, const std::string& appl
     std::string text = "will " + render_totals(keys, "restore", "delete") + " from " +
                        preview.plan.name +
                        (preview.at == Instant{} ? "" : ", as of " + utc_text(preview.at)) + "\n" +
-                       render_key_steps(keys);
+                       render_key_steps(keys) + render_replaced_values(preview);
     if (!preview.other.value.empty())
         text += "These keys are from another cluster, " + preview.other.value + ".\n";
     const bool keeps_some = count_of(keys, KeyAction::keep) > 0 && !preview.arguments.overwrite;
@@ -449,6 +475,12 @@ nlohmann::json json_of(const PartialRestorePreview& preview) {
                         {"action", action},
                         {"reason", reason.empty() ? json() : json(reason)}});
     }
+    json replaced = json::array();
+    for (const ReplacedValue& one : preview.replaced)
+        replaced.push_back({{"key", escaped_key(one.key)},
+                            {"revision", one.written.value},
+                            {"size_bytes", one.size},
+                            {"saved_size_bytes", one.saved_size}});
     const RestorePlan& plan = preview.plan;
     const Revision revision = plan.source.moment.revision;
     return {{"snapshot", plan.name},
@@ -456,6 +488,7 @@ nlohmann::json json_of(const PartialRestorePreview& preview) {
             {"at_us", preview.at == Instant{} ? json() : json(preview.at.us)},
             {"other_cluster", preview.other.value.empty() ? json() : json(preview.other.value)},
             {"keys", keys},
+            {"current_values", replaced},
             {"plan_id", plan.token.empty() ? json() : json(plan.token)}};
 }
 

@@ -34,6 +34,14 @@ Result<void> check_partial_restore_options(const PartialRestoreArguments& argume
 // The same as options of a command that a person is to type, each after a space.
 std::string partial_restore_options(const PartialRestoreArguments& arguments);
 
+// The value that a key has today, where the backup has another one.
+struct ReplacedValue {
+    std::string key;
+    Revision written;
+    std::size_t size = 0;  // these two in bytes
+    std::size_t saved_size = 0;
+};
+
 struct PartialRestorePreview {
     PartialRestoreArguments arguments;
     // With the exact state of the source. Its token is empty if there is nothing to write. It binds
@@ -45,11 +53,13 @@ struct PartialRestorePreview {
     Revision planned_at = {};
     std::vector<std::string> kube_roots = {};  // of the control planes whose keys change
     std::size_t opaque_values = 0;             // encrypted at rest
+    std::vector<ReplacedValue> replaced = {};
+    std::string compare = {};  // the command that shows the difference for the first of them
 };
 
 // `folder`: has room for one database.
 // Without a moment or a snapshot's name in `source`, takes the state before the last deletion of
-// the selected keys.
+// the selected keys, or before the last change of a key that was never deleted.
 Result<PartialRestorePreview> preview_partial_restore(const PartialRestoreArguments& arguments,
                                                       Source source, const ServingMember& member,
                                                       const std::filesystem::path& folder);

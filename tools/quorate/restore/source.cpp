@@ -6,17 +6,13 @@
 #include "tools/quorate/accept_loss.hpp"
 
 namespace quorate::cli {
-namespace {
 
-// At once, so that a plan and the command that it prints mean the same moment.
 std::string as_absolute(const std::string& time) {
     constexpr std::string_view suffix = " ago";
     const auto ago =
         parse_span(time.substr(0, time.size() - (time.ends_with(suffix) ? suffix.size() : 0)));
     return ago && ago->us < clock::wall().us ? utc_text(clock::wall() - *ago) : time;
 }
-
-}  // namespace
 
 void add_choice_options(const Verb& verb, Source& source, const std::string& needs) {
     for (const Option& option :
@@ -61,8 +57,17 @@ std::vector<std::string> choice_words(const Source& source) {
     return words;
 }
 
+Result<void> check_before_fetch(const Source& source) {
+    if (!source.moment.deleted_key.empty() && !agent::is_a_file(source) &&
+        store::open_store(source.place))
+        return {};
+    QUORATE_TRY(as_input(check_source(source, warn)));
+    return {};
+}
+
 std::unexpected<Failure> unusable(const Failure& failure) {
-    if (failure.cause == FailureCause::needs_consent || failure.cause == FailureCause::needs_key)
+    if (failure.cause == FailureCause::input || failure.cause == FailureCause::needs_consent ||
+        failure.cause == FailureCause::needs_key)
         return std::unexpected(failure);
     return failure_of(
         failure.kind == FailureKind::refused ? FailureCause::snapshot : FailureCause::other,

@@ -26,6 +26,14 @@ void add_source_options(const Verb& verb, Source& source, MomentArguments& momen
 // The same as words, for a command that is printed or run elsewhere.
 std::vector<std::string> choice_words(const Source& source);
 
+// "10m" as the time that it means now, so that a plan and the command that it prints mean the same
+// moment. Any other text stays as it is.
+std::string as_absolute(const std::string& time);
+
+// check_source() for a caller that fetches next. A search for a deletion reads the backup, so that
+// is left to the fetch.
+Result<void> check_before_fetch(const Source& source);
+
 // Why a snapshot was not used. Damage has an exit code of its own, so that a script can go on with
 // an older one.
 std::unexpected<Failure> unusable(const Failure& failure);

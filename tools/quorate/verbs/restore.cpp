@@ -11,6 +11,7 @@
 #include "tools/cli/duration.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/accept_loss.hpp"
+#include "tools/quorate/history/value_text.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/migration/report.hpp"
 #include "tools/quorate/remote/last_words.hpp"
@@ -140,14 +141,10 @@ class RestoreCommand {
                    Span timeout)
         : arguments_(arguments), target_(target), restores_(restores), timeout_(timeout) {}
 
-    // The private key of a remote backup is kept elsewhere, and a few keys can return without it.
     Result<std::string> store_for_plan() {
-        if (arguments_.partial.selection && arguments_.source.private_key.empty())
-            if (auto status = target_.status(); status && status->backup.encrypted) {
-                status->backup.store.clear();
-                if (auto local = store_in(target_, *status); !local.empty()) return local;
-            }
-        return default_store(*arguments_.locator);
+        const Locator& locator = *arguments_.locator;
+        if (!arguments_.partial.selection) return default_store(locator);
+        return store_for_keys(locator, target_, arguments_.source.private_key);
     }
 
     // Only where it is needed: a restore can be watched although the disk is full.
@@ -160,9 +157,9 @@ class RestoreCommand {
     Result<RestorePreview> preview_whole(Source source, const ServingMember* member) {
         if (member != nullptr) {
             source.asker = backup_owner(*member);
-            await_deletion_in_backup(source, *member);
+            await_moment_in_backup(source, *member);
         }
-        QUORATE_TRY(as_input(check_source(source, warn)));
+        QUORATE_TRY(check_before_fetch(source));
         record_ = QUORATE_TRY(from_cluster(restores_.record()));
         QUORATE_TRY(make_scratch());
         return preview_restore(source, member, scratch_->path());
@@ -198,9 +195,25 @@ class RestoreCommand {
 
     Result<void> plan_keys(const Source& source, const ServingMember& member) {
         QUORATE_TRY(make_scratch());
-        const auto preview = QUORATE_TRY(
+        auto preview = QUORATE_TRY(
             preview_partial_restore(arguments_.partial, source, member, scratch_->path()));
+        preview.compare = command_to_compare(preview);
         return keep_and_print(preview);
+    }
+
+    // Empty: the saved state is no revision of this cluster.
+    std::string command_to_compare(const PartialRestorePreview& preview) const {
+        const Revision saved = preview.plan.source.moment.revision;
+        if (preview.replaced.empty() || saved == Revision{} || !preview.other.value.empty())
+            return "";
+        const ReplacedValue& first = preview.replaced.front();
+        const std::string& named = arguments_.source.place;
+        std::string options =
+            " " + key_as_word(first.key) + " --diff " + std::to_string(first.written.value) + ".." +
+            std::to_string(saved.value) + (named.empty() ? "" : " --from " + as_word(named));
+        for (const std::string& word : choice_words(arguments_.source))
+            options += " " + as_word(word);
+        return target_.command("history", options);
     }
 
     // A plan without a token cannot be applied.

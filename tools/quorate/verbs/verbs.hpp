@@ -13,6 +13,8 @@ void add_check(const Verb& program, NewLocator new_locator);
 void add_check_also_of_any_etcd(const Verb& program, NewLocator new_locator);
 void add_usage(const Verb& program, NewLocator new_locator);
 void add_usage_also_of_any_etcd(const Verb& program, NewLocator new_locator);
+void add_history(const Verb& program, NewLocator new_locator);
+void add_history_also_of_any_etcd(const Verb& program, NewLocator new_locator);
 void add_abort(const Verb& program, NewLocator new_locator);
 void add_log(const Verb& program, NewLocator new_locator);
 void add_certificates(const Verb& program, NewLocator new_locator);
