@@ -87,6 +87,30 @@ TEST_F(History, PrintsTheValueOfASecretOnlyWhenAsked) {
               "hunter2\n");
 }
 
+// The snapshot's values are all out of date, so the restore writes a compacted snapshot.
+TEST_F(History, OfManyChangesIsCompactedIntoDataThatEtcdServes) {
+    start(1);
+    const auto write_all = [&](char letter) {
+        Revision last;
+        for (int i = 0; i < 18; ++i)
+            last = cluster->put("key" + std::to_string(i), std::string(1'000'000, letter));
+        return last;
+    };
+    write_all('a');
+    std::filesystem::create_directory(store);
+    ASSERT_EQ(cluster->command({"backup", "enable", store}).status, 0);
+    await_saved(Revision{1}, store);
+    write_all('b');
+    await_saved(write_all('c'), store);
+    const Ran verified = cluster->command({"backup", "verify", store});
+    EXPECT_EQ(verified.status, 0) << verified.err;
+    const Ran planned = cluster->command({"restore", "plan"});
+    cluster->put("key0", "later");
+    const Ran restored = run_printed(planned, "To restore it");
+    ASSERT_EQ(restored.status, 0) << restored.err;
+    EXPECT_TRUE(value_of("key0") == std::string(1'000'000, 'c'));
+}
+
 TEST_F(History, AgreesWithEtcdThroughLeaderChangesARestoreAMergeAndAPrune) {
     start_with_store(3);
     std::mt19937 random{test::seed()};

@@ -61,6 +61,15 @@ TEST_F(Task, ADeletedKeyComesBackFromTheBackup) {
     EXPECT_EQ(value_of("deleted"), "after the snapshot");
 }
 
+// README: find out what changed
+TEST_F(Task, HistoryShowsTheValueBeforeAWrite) {
+    form_of(1);
+    cluster().put("key", "before");
+    cluster().put("key", "after");
+    const nlohmann::json first = json_of({"history", "key"})["writes"].at(0)["revision"];
+    EXPECT_EQ(cluster().command({"history", "key", "--revision", first.dump()}).out, "before\n");
+}
+
 // README: get a deleted key back
 // README: A restore or a rolling restart
 TEST_F(Task, ARestoreGoesBackInTimeAndEndsWithoutItsCommand) {
