@@ -20,7 +20,7 @@ std::optional<std::string> kube_row_of(std::string_view key, const KubeRoots& ro
 // nullopt: the value is no Kubernetes object, is malformed, or is opaque.
 std::optional<KubeObject> read_kube_object(std::string_view value);
 
-// An entry of an object's managedFields: who has last set some of its fields, and when.
+// An entry of an object's managedFields: a client that has set some of its fields, and when.
 struct KubeManager {
     std::string name;
     Instant at;  // to a second; 0: not known
