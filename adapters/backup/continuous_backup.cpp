@@ -225,6 +225,11 @@ BackupOutcome ContinuousBackup::connect() {
     protection->identity = options_.identity;
     if (drill_key_) protection->recipients.push_back(drill_key_->recipient);
     source_ = {std::move(*member), std::move(*protection)};
+    // Replicas copy the files of the local backup by their names, and its share bounds their
+    // number. The merger gets a new key at once, before that key endorses the pieces of the former
+    // one.
+    if (!options_.local && !options_.rules.snapshots_only)
+        merger_.run(options_.store, source_.member.origin, source_.protection);
     return BackupOutcome::done;
 }
 
@@ -358,12 +363,7 @@ BackupOutcome ContinuousBackup::follow(Tail tail) {
     lacks_room_for_changes_ = false;
     const Manifest& snapshot = tail_->snapshot();
     last_signer_ = snapshot.signer;
-    // Replicas copy the files of the local backup by their names, and its share bounds their
-    // number.
-    if (!options_.local && !options_.rules.snapshots_only) {
-        tail_->show_pieces([this](WrittenPiece piece) { merger_.keep_copy(std::move(piece)); });
-        merger_.run(options_.store, snapshot.origin, source_.protection);
-    }
+    tail_->show_pieces([this](WrittenPiece piece) { merger_.keep_copy(std::move(piece)); });
     RunProgress& progress = report_.progress;
     progress.snapshot = snapshot.name;
     progress.snapshot_at = snapshot.taken_at;

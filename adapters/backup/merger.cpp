@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "adapters/backup/chain_reader.hpp"
+#include "adapters/backup/endorsement.hpp"
 #include "adapters/backup/entries.hpp"
 #include "adapters/backup/parallel.hpp"
 #include "adapters/base/memory.hpp"
@@ -85,6 +86,13 @@ bool was_merged_into(const Piece& piece, const Piece& merged, std::span<const Sa
     const SavedChanges* end = saved_until(piece.last);
     return end != nullptr && end->at == piece.complete_at &&
            (piece.first == merged.first || saved_until(Revision{piece.first.value - 1}) != nullptr);
+}
+
+// After a lock-out only the pieces count that the new key has listed, so those must stay.
+bool is_endorsed(const Manifest& snapshot, const Listed& listed) {
+    return std::ranges::any_of(objects_of(snapshot.name, listed.objects), [](const auto& object) {
+        return object.name.ends_with(endorsement_suffix);
+    });
 }
 
 // `by_first`: sorted by their first revisions.
@@ -174,7 +182,7 @@ Result<void> Merger::merge(store::ObjectStore& store, const Origin& origin,
     std::erase_if(settled_, is_gone);
     Result<void> deleted;
     for (const Manifest& snapshot : listed->snapshots) {
-        if (!can_continue(snapshot, origin, protection)) continue;
+        if (!can_continue(snapshot, origin, protection) || is_endorsed(snapshot, *listed)) continue;
         const std::vector<Piece> chain = pieces_of(listed->objects, snapshot);
         QUORATE_TRY(merge_chain(store, snapshot, chain, protection, now));
         std::vector<Piece> all = all_pieces_of(listed->objects, snapshot);

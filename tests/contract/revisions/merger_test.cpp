@@ -1,10 +1,8 @@
 // Small pieces become large ones, and a reader needs no room for all changes.
-#include <sys/stat.h>
-
 #include <condition_variable>
-#include <fstream>
 
 #include "adapters/backup/chain_reader.hpp"
+#include "adapters/backup/endorsement.hpp"
 #include "adapters/revisions/merge.hpp"
 #include "tests/contract/revisions/merged_backup.hpp"
 
@@ -55,6 +53,15 @@ TEST_F(Merging, LeavesThePiecesOfAnotherKeyAlone) {
     begin_with_pieces(8);
     const std::size_t before = piece_count();
     protection.signing_key = *pki::new_signing_key();
+    merge();
+    EXPECT_EQ(piece_count(), before);
+}
+
+TEST_F(Merging, LeavesThePiecesAloneThatANewKeyHasEndorsed) {
+    begin_with_pieces(8);
+    const std::size_t before = piece_count();
+    succeeded(
+        endorse(stored, listed(), protection.signing_key.public_key, *pki::new_signing_key()));
     merge();
     EXPECT_EQ(piece_count(), before);
 }
