@@ -71,7 +71,7 @@ TEST_F(Merging, DoesNotSignAForgedPiece) {
     const std::filesystem::path forged = first_piece();
     std::filesystem::resize_file(forged, std::filesystem::file_size(forged) - 72);
     merge();
-    merge();
+    merge(hours(25));
     EXPECT_EQ(first_piece(), forged);
     EXPECT_LE(piece_count(), 4);
 }
