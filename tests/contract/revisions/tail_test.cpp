@@ -664,7 +664,8 @@ TEST_F(TailAfterLockOut, RefusesAManifestThatTheOldKeyHasRewritten) {
 }
 
 TEST_F(TailAfterLockOut, IsNotEndorsedInAStoreThatTheNewKeyReachesLate) {
-    EXPECT_FALSE(restore({replace_key(hours(2))}, {.revision = before.revision}));
+    EXPECT_FALSE(
+        restore({replace_key(hours(2))}, {.revision = before.revision}, before.snapshot.name));
 }
 
 TEST_F(SignedTail, ComesBackWhole) {
