@@ -3,6 +3,7 @@
 
 #include <map>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <utility>
 #include <vector>
@@ -29,6 +30,7 @@ class MemoryStore final : public store::ObjectStore {
         return std::make_unique<Writing>(bytes_of, name);
     }
     Result<void> remove(const std::string& name) override {
+        const std::lock_guard lock(removing_);  // several objects are deleted at once
         bytes_of.erase(name);
         return {};
     }
@@ -37,6 +39,8 @@ class MemoryStore final : public store::ObjectStore {
     int lists = 0;  // how often all objects were listed
 
   private:
+    std::mutex removing_;
+
     struct Writing final : store::Upload {
         Writing(std::map<std::string, std::string>& all, std::string name)
             : objects(all), object(std::move(name)) {}
