@@ -77,6 +77,10 @@ struct DeletionSearch {
     std::map<std::string, KeyVersion> at_first = {};
     KeyWrites writes = {};
     Revision last_change = {};
+    Revision last_creation = {};  // in all that was read
+
+    // A deletion timestamp is a change too, but not one of a key that has come back.
+    bool has_seen_creation_after(Revision revision) const { return last_creation > revision; }
 
     // `is_known_change`: the backup has the state before this record.
     void see(const revisions::RecordKey& key, std::string_view record, Instant at,
@@ -88,6 +92,8 @@ struct DeletionSearch {
             return;
         }
         if (!key.deletes && revisions::version_of(record) > 1) last_change = version.revision;
+        if (!key.deletes && revisions::version_of(record) == 1)
+            last_creation = std::max(last_creation, version.revision);
         writes.add(std::move(version), wanted);
     }
 
@@ -222,6 +228,14 @@ Result<std::optional<Point>> point_before_last_run(const DeletionSearch& search,
     point.note =
         note_on_deletion(name_of_keys(wanted),
                          wanted.kind == KeySelection::Kind::key ? std::vector{run} : search.runs);
+    if (const auto& later = search.before_last_change;
+        later && wanted.kind == KeySelection::Kind::key && later->revision > point.revision &&
+        search.has_seen_creation_after(point.revision))
+        point.note += std::string(point.note.empty() ? "" : "; ") +
+                      "this is before the deletion of " + wanted.name +
+                      ", which was created again and overwritten since; for the state before its "
+                      "last change, use --revision " +
+                      std::to_string(later->revision.value);
     return point;
 }
 
@@ -281,7 +295,8 @@ Failure no_deletion(const Moment& moment, const Point& newest) {
                 (may_mean_prefix ? "For the keys below it, use --prefix. " : "") +
                 "A continuous backup needs a few seconds, so try again; if the backup ended "
                 "before the deletion, use --revision " +
-                revision + ". For keys that were overwritten, quorate history shows the revisions",
+                revision +
+                ". To check the name, or for keys that were overwritten, see quorate history",
             "the store"};
 }
 

@@ -120,6 +120,7 @@ class HistoryReader {
             if (record.bucket != "key") return;
             KeyWrite write = write_of(revisions::RecordKey(record.key), record.value, taken_at);
             write.is_in_gap = write.revision <= compacted;
+            write.may_be_older = end_.at < since_;
             newest = std::max(newest, write.revision);
             if (write.revision > known) see_.write(write);
         }));
@@ -301,13 +302,21 @@ Result<HistoryEnd> read_history(const HistorySources& sources, Instant since,
 Result<std::optional<KeyValueAt>> value_at(const HistorySources& sources, const std::string& key,
                                            Revision revision) {
     LastWrite last{key, revision};
+    std::optional<Failure> damage;
     for (const Point& stretch : sources.past | std::views::reverse) {
         if (stretch.revision < revision) continue;
-        QUORATE_TRY(stretch.snapshot.content.revision <= revision
-                        ? last.read_stretch(sources, stretch)
-                        : last.read_snapshot(sources, stretch.snapshot));
-        return last.value;
+        LastWrite saved{key, revision};
+        const auto read = stretch.snapshot.content.revision <= revision
+                              ? saved.read_stretch(sources, stretch)
+                              : saved.read_snapshot(sources, stretch.snapshot);
+        if (read) return saved.value;
+        // The history in the next snapshot may have what a damaged object had.
+        const bool is_compacted = read.error().cause == FailureCause::input;
+        if (is_compacted || !is_damage(read.error()))
+            return std::unexpected(damage.value_or(read.error()));
+        damage = damage.value_or(read.error());
     }
+    if (damage) return std::unexpected(*damage);
     if (!sources.past.empty()) last.read_until = sources.past.front().revision;
     if (QUORATE_TRY(last.read_unsaved(sources))) return last.value;
     if (!sources.file.empty()) {

@@ -35,8 +35,9 @@ struct KeyWrite {
     // etcd keeps no times. For a write from its history, this is a time at which it was there
     // already; 0: there is none.
     Instant at = {};
-    bool is_timed = false;   // `at` is when the backup saved it
-    bool is_in_gap = false;  // it has outlasted a compaction, and the state before it has not
+    bool is_timed = false;      // `at` is when the backup saved it
+    bool is_in_gap = false;     // it has outlasted a compaction, and the state before it has not
+    bool may_be_older = false;  // than `since`: it has no time, and the backup begins later
 };
 
 struct HistoryGap {

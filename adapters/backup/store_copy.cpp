@@ -25,6 +25,7 @@ constexpr std::chrono::milliseconds copy_report_period{200};
 struct ObjectToCopy {
     store::Object object;
     std::string sha256 = {};  // in hex; empty: the manifest has none
+    std::optional<Piece> piece = {};
 };
 
 struct ObjectFailure {
@@ -56,6 +57,13 @@ std::uint64_t work_of(const SnapshotToCopy& snapshot) {
     for (const ObjectToCopy& one : snapshot.objects)
         work += one.object.size + bytes_for_a_request;
     return work;
+}
+
+// Without a private key, nothing shows damage in a piece that is encrypted and not signed.
+Result<void> check_copied_piece(store::ObjectStore& store, const Piece& piece) {
+    if (!piece.signer.empty()) QUORATE_TRY(verify_stored(store, piece));
+    if (piece.signer.empty() && !piece.encrypted) QUORATE_TRY(times_in(store, piece, {}));
+    return {};
 }
 
 // Copies some objects at once.
@@ -112,11 +120,14 @@ class ObjectBatch {
     }
 
     std::optional<ObjectFailure> copy(const StorePair& stores, std::size_t index) {
-        const auto& [object, sha256] = objects_[index];
+        const auto& [object, sha256, piece] = objects_[index];
         const auto failure_in = [&](bool is_of_target, Failure why) {
             return ObjectFailure{
                 .object = object.name, .why = std::move(why), .is_of_target = is_of_target};
         };
+        if (piece)
+            if (const auto whole = check_copied_piece(*stores.from, *piece); !whole)
+                return failure_in(false, whole.error());
         const auto upload = stores.to->create(object.name);
         if (!upload) return failure_in(true, upload.error());
         Sha256 hash;
@@ -260,10 +271,12 @@ class StoreCopy {
                 missing.manifest = object;
                 continue;
             }
-            const auto piece = piece_of(name, snapshot.name);
-            by_revision.emplace(
-                piece ? piece->first : Revision{},
-                ObjectToCopy{.object = object, .sha256 = name == data ? snapshot.sha256 : ""});
+            auto piece = piece_of(name, snapshot.name);
+            if (piece) piece->signer = snapshot.written_by();
+            by_revision.emplace(piece ? piece->first : Revision{},
+                                ObjectToCopy{.object = object,
+                                             .sha256 = name == data ? snapshot.sha256 : "",
+                                             .piece = piece});
         }
         if (left_out_.contains(data) || left_out_.contains(manifest)) return std::nullopt;
         missing.objects.assign_range(by_revision | std::views::values);

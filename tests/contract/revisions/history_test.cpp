@@ -120,6 +120,29 @@ TEST_F(History, GoesOnAfterADamagedPiece) {
     EXPECT_EQ(writes.size(), piece_count() - 1);
 }
 
+TEST_F(History, TakesTheValueInADamagedPieceFromTheNextSnapshot) {
+    snapshot();
+    put("a", "wanted");
+    const Revision wanted = revision();
+    save();
+    std::filesystem::resize_file(
+        place / pieces_of(*stored.objects(), writer->snapshot()).front().object, 10);
+    put("a", "later");
+    snapshot();
+    EXPECT_EQ(succeeded(value_at(sources(), "a", wanted))->value, "wanted");
+}
+
+TEST_F(History, NamesALaterChangeOfAKeyWhoseDeletionIsTakenBack) {
+    snapshot();
+    put("a", "first");
+    erase("a");
+    put("a", "right");
+    const std::string right = std::to_string(revision().value);
+    put("a", "wrong");
+    save();
+    EXPECT_TRUE(succeeded(find({.deleted_key = "a"})).note.ends_with("--revision " + right));
+}
+
 TEST_F(History, ReadsNothingFromBeforeTheTimeThatIsAskedFor) {
     begin_with_pieces(5);
     const HistorySources from = sources();

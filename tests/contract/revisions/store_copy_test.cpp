@@ -8,10 +8,12 @@
 #include <mutex>
 #include <ranges>
 
+#include "adapters/backup/entries.hpp"
 #include "adapters/backup/manifest.hpp"
 #include "adapters/backup/tail.hpp"
 #include "adapters/base/sha256.hpp"
 #include "adapters/base/transfer.hpp"
+#include "adapters/object_store/packing.hpp"
 
 namespace quorate::backup {
 namespace {
@@ -88,6 +90,16 @@ std::string piece(int first, int last) {
            ".20270108T120100.000Z.tail.zst";
 }
 
+std::string content_of_piece(int revision) {
+    std::string content;
+    store::Packer packer([&](std::string_view bytes) {
+        content += bytes;
+        return Result<void>();
+    });
+    EXPECT_TRUE(packer.write(lease_entry(revision, seconds(1)) + end_entry(1)) && packer.finish());
+    return content;
+}
+
 struct Copy : testing::Test {
     Copy() {
         manifest.name = snapshot;
@@ -98,7 +110,7 @@ struct Copy : testing::Test {
         manifest.sha256 = hex_of(hash.finish());
         from.objects = {{object(".db.zst"), "data"}, {object(".json"), to_json(manifest)}};
         for (int revision = 2; revision <= last_revision; ++revision)
-            from.objects[piece(revision, revision)] = "change " + std::to_string(revision);
+            from.objects[piece(revision, revision)] = content_of_piece(revision);
     }
 
     Result<CopyResult> copy(bool takes_plain = true) {
@@ -119,6 +131,14 @@ struct Copy : testing::Test {
     Bucket from;
     Bucket to;
 };
+
+TEST_F(Copy, NamesADamagedFileOfChangesAndLeavesItOut) {
+    from.objects[piece(9, 9)][12] ^= 1;
+    const auto result = copy();
+    ASSERT_TRUE(result && result->left_out.size() == 1);
+    EXPECT_EQ(result->left_out.front().where, piece(9, 9));
+    EXPECT_FALSE(to.objects.contains(piece(9, 9)));
+}
 
 TEST_F(Copy, TakesTheObjectsOfASnapshotAndNoOthers) {
     const Objects whole = from.objects;
@@ -180,7 +200,7 @@ TEST_F(Copy, LeavesNoGapInASnapshotThatTheTargetShows) {
 
 TEST_F(Copy, ListsAgainWhenChangesAreMergedMeanwhile) {
     from.before_read = [this](const std::string& name, auto&) {
-        if (name == piece(5, 5) && from.objects.emplace(piece(2, 20), "merged").second)
+        if (name == piece(5, 5) && from.objects.emplace(piece(2, 20), content_of_piece(20)).second)
             for (int revision = 2; revision <= 20; ++revision)
                 from.objects.erase(piece(revision, revision));
         return Result<void>();

@@ -105,6 +105,24 @@ TEST(HistoryTable, SaysHowManyWritesTheLimitLeftOut) {
               "These are the last 1 of 3 writes; for more, raise --limit.\n");
 }
 
+TEST(HistoryTable, KnowsWhereTheLastDeletionsBeganAlsoBeyondItsLimit) {
+    LastWrites writes(1);
+    for (const std::int64_t revision : {2, 10, 11, 12})
+        writes.add({.key = "k", .value = "", .revision = Revision{revision}, .deletes = true});
+    EXPECT_EQ(writes.deletions_began(), Revision{10});
+}
+
+TEST(HistoryValue, CannotReverseTheText) {
+    EXPECT_THAT(lines_of_value("a\xE2\x80"s + "\xAE"), ElementsAre("a\\xe2\\x80\\xae"));
+}
+
+TEST(MostWritten, DoesNotCountAWriteThatMayBeOlderThanWasAskedFor) {
+    MostWritten most(1);
+    most.add({.key = "k", .value = "", .revision = {}, .may_be_older = true});
+    EXPECT_EQ(most.json()["total_writes"], 0);
+    EXPECT_THAT(most.text(), HasSubstr("may be older than --since: 1"));
+}
+
 TEST(MostWritten, FindsAHotKeyAmongMoreKeysThanItKeeps) {
     MostWritten most(1);
     for (int i = 0; i < 250'000; ++i) {

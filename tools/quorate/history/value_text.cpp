@@ -35,17 +35,29 @@ std::string readable_text_of(std::string_view value) {
     return std::string(value);
 }
 
+// The bytes of a character at the start of this UTF-8 that could change what a terminal shows: a
+// control character, or one that reverses the direction of the text. 0: it is another character.
+std::size_t size_of_control(std::string_view text) {
+    const auto is_between = [&](std::string_view first, std::string_view last) {
+        return text.substr(0, first.size()) >= first && text.substr(0, last.size()) <= last;
+    };
+    if ((text < " " && text[0] != '\t') || text[0] == '\x7F') return 1;
+    if (is_between("\xC2\x80", "\xC2\x9F")) return 2;
+    const std::string_view start = text.substr(0, 2);
+    const auto third = static_cast<unsigned char>(text.size() > 2 ? text[2] : 0);
+    const bool reverses = (start == "\xE2\x80" && third >= 0xAA && third <= 0xAE) ||  // U+202A on
+                          (start == "\xE2\x81" && third >= 0xA6 && third <= 0xA9);    // U+2066 on
+    return reverses ? 3 : 0;
+}
+
 std::string without_control_characters(const std::string& line) {
     const bool is_text = is_utf8(line);
     std::string shown;
-    for (std::size_t i = 0; i < line.size(); ++i) {
-        const auto byte = static_cast<unsigned char>(line[i]);
-        // In UTF-8, the control characters U+0080 to U+009F are 0xC2 and their own number.
-        const auto is_c1 = [&](std::size_t first) {
-            return line[first] == '\xC2' && static_cast<unsigned char>(line[first + 1]) < 0xA0;
-        };
-        const bool is_printable = byte < 0x80 ? (byte >= ' ' && byte != 0x7F) || byte == '\t'
-                                              : is_text && !is_c1(i) && !(i > 0 && is_c1(i - 1));
+    for (std::size_t i = 0, escaped_until = 0; i < line.size(); ++i) {
+        escaped_until =
+            std::max(escaped_until, i + size_of_control(std::string_view(line).substr(i)));
+        const bool is_printable =
+            i >= escaped_until && (is_text || static_cast<unsigned char>(line[i]) < 0x80);
         shown += is_printable ? std::string(1, line[i]) : "\\x" + hex_of({&line[i], 1});
     }
     return shown;

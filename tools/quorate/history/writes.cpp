@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "adapters/base/utc_stamp.hpp"
+#include "core/rules/backup/deletion.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/restore/partial.hpp"
 
@@ -81,6 +82,10 @@ std::string LastWrites::manager_of(const backup::KeyWrite& write) {
 }
 
 void LastWrites::add(const backup::KeyWrite& write) {
+    const backup::KeyWrite before = rows_.empty() ? backup::KeyWrite() : rows_.back().write;
+    const bool follows = write.revision.value <= before.revision.value + 1 ||
+                         (before.is_timed && write.at <= before.at + deletion_pause_max);
+    if (!write.deletes || !before.deletes || !follows) deletions_began_ = write.revision;
     WriteRow& row =
         rows_.emplace_back(std::string(write.key), write, write.value.size(), manager_of(write));
     row.write.key = row.write.value = {};
@@ -123,6 +128,10 @@ nlohmann::json LastWrites::json() const {
 
 void MostWritten::add(const backup::KeyWrite& write) {
     if (write.is_in_gap) return;
+    if (write.may_be_older) {
+        ++untimed_;
+        return;
+    }
     Count& count = counts_[std::string(write.key)];
     ++count.writes;
     count.bytes += write.value.size();
@@ -153,7 +162,12 @@ std::string MostWritten::text() const {
         table.push_back({std::to_string(count.writes),
                          std::to_string(count.writes * 100 / total_) + "%",
                          render_size(count.bytes), history_cell(key)});
-    return render_table(table) + "writes in all: " + std::to_string(total_) +
+    return render_table(table) +
+           (untimed_ == 0
+                ? ""
+                : "not counted, because they have no time and may be older than --since: " +
+                      std::to_string(untimed_) + "\n") +
+           "writes in all: " + std::to_string(total_) +
            (uncounted_max_ == 0 ? "\n"
                                 : "; with so many keys, each count may be too low by up to " +
                                       std::to_string(uncounted_max_) + "\n");
@@ -164,7 +178,10 @@ nlohmann::json MostWritten::json() const {
     for (const auto& [key, count] : first_rows())
         keys.push_back(
             {{"key", escaped_key(key)}, {"writes", count.writes}, {"size_bytes", count.bytes}});
-    return {{"keys", keys}, {"total_writes", total_}, {"uncounted_writes_max", uncounted_max_}};
+    return {{"keys", keys},
+            {"total_writes", total_},
+            {"untimed_writes", untimed_},
+            {"uncounted_writes_max", uncounted_max_}};
 }
 
 std::string render_extent(const std::vector<backup::HistoryGap>& gaps,

@@ -32,6 +32,8 @@ class LastWrites {
     void note_gap() { managers_.clear(); }
 
     const std::deque<WriteRow>& rows() const { return rows_; }
+    // If the last writes are deletions without a pause between them, the revision of the first.
+    Revision deletions_began() const { return deletions_began_; }
     std::string text(bool shows_keys) const;
     nlohmann::json json() const;
 
@@ -40,6 +42,7 @@ class LastWrites {
 
     std::size_t limit_;
     std::deque<WriteRow> rows_;
+    Revision deletions_began_;
     std::uint64_t earlier_ = 0;  // writes that the limit has left out
     std::map<std::string, revisions::KubeManagers, std::less<>> managers_;  // of each key's value
 };
@@ -50,7 +53,7 @@ class MostWritten {
 
     void add(const backup::KeyWrite& write);
 
-    bool is_empty() const { return total_ == 0; }
+    bool is_empty() const { return total_ + untimed_ == 0; }
     std::string text() const;
     nlohmann::json json() const;
 
@@ -64,6 +67,7 @@ class MostWritten {
     std::size_t limit_;
     std::unordered_map<std::string, Count> counts_;
     std::uint64_t total_ = 0;
+    std::uint64_t untimed_ = 0;        // writes that may be older than --since
     std::uint64_t uncounted_max_ = 0;  // of the writes of any one key
 };
 

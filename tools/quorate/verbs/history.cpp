@@ -1,6 +1,7 @@
 // quorate history: when keys were written, what they held, and which are written most.
 #include <unistd.h>
 
+#include <algorithm>
 #include <iostream>
 #include <nlohmann/json.hpp>
 
@@ -125,7 +126,7 @@ class HistoryCommand {
         QUORATE_TRY(read([&](const backup::KeyWrite& write) { writes.add(write); },
                          [&] { writes.note_gap(); }));
         if (!writes.rows().empty())
-            print(writes.json(), writes.text(!arguments_.key), next_steps(writes.rows().back()));
+            print(writes.json(), writes.text(!arguments_.key), next_steps(writes));
         else if (has_longer_keys_)
             print(writes.json(), no_write(),
                   "Other keys begin with it: " + again("--prefix " + key_as_word(*arguments_.key)) +
@@ -157,24 +158,37 @@ class HistoryCommand {
                                   : arguments_.program + " history" + options;
     }
 
-    std::string next_steps(const WriteRow& last) const {
-        if (last.write.creates || last.write.is_in_gap) return "";
+    std::string next_steps(const LastWrites& writes) const {
+        const WriteRow& last = writes.rows().back();
+        // A command would take a key that begins with a dash for an option.
+        if (last.write.creates || last.write.is_in_gap || last.key.starts_with('-')) return "";
         const std::string key = key_as_word(last.key);
-        const std::string before = " --revision " + std::to_string(last.write.revision.value - 1);
+        const std::string shown =
+            key + (revisions::is_kube_secret(last.key, "") ? " --show-secrets" : "");
+        const auto before = [](Revision write) {
+            return " --revision " + std::to_string(write.value - 1);
+        };
+        const Revision revision = last.write.revision;
         const std::string see =
             last.write.deletes
                 ? ""
                 : "To see the last change: " +
-                      again(key + " --diff " + std::to_string(last.write.revision.value)) + "\n";
+                      again(shown + " --diff " + std::to_string(revision.value)) + "\n";
         const Remote* cluster = history_.cluster();
-        if (cluster == nullptr || history_.store().empty())
-            return see + "To get the value before it: " + again(key + before + " --raw") +
+        // A restore needs every change since its snapshot, and a single value does not.
+        const bool follows_damage = std::ranges::any_of(gaps_, [&](const backup::HistoryGap& gap) {
+            return gap.why == backup::HistoryGap::Why::unreadable && gap.after < revision;
+        });
+        if (cluster == nullptr || history_.store().empty() || follows_damage)
+            return see +
+                   "To get the value before it: " + again(shown + before(revision) + " --raw") +
                    " > value\n";
         const std::string& named = arguments_.source.place;
+        const std::string prefix = arguments_.prefix.value_or("");
         const std::string what =
-            arguments_.prefix && last.write.deletes && !arguments_.prefix->empty()
-                ? " --prefix " + key_as_word(*arguments_.prefix)
-                : " --key " + key + before + (last.write.deletes ? "" : " --overwrite");
+            !prefix.empty() && last.write.deletes
+                ? " --prefix " + key_as_word(prefix) + before(writes.deletions_began())
+                : " --key " + key + before(revision) + (last.write.deletes ? "" : " --overwrite");
         return see + "To take it back: " +
                cluster->command("restore plan" + (named.empty() ? "" : " " + as_word(named)),
                                 what + choice_options()) +

@@ -8,6 +8,7 @@
 
 #include "adapters/base/files.hpp"
 #include "adapters/base/scratch.hpp"
+#include "adapters/revisions/kube_object.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/accept_loss.hpp"
@@ -207,12 +208,14 @@ class RestoreCommand {
         if (preview.replaced.empty() || saved == Revision{} || !preview.other.value.empty())
             return "";
         const ReplacedValue& first = preview.replaced.front();
+        if (first.key.starts_with('-')) return "";  // it would be taken for an option
         const std::string& named = arguments_.source.place;
         std::string options =
             " " + key_as_word(first.key) + " --diff " + std::to_string(first.written.value) + ".." +
             std::to_string(saved.value) + (named.empty() ? "" : " --from " + as_word(named));
         for (const std::string& word : choice_words(arguments_.source))
             options += " " + as_word(word);
+        if (revisions::is_kube_secret(first.key, "")) options += " --show-secrets";
         return target_.command("history", options);
     }
 
