@@ -1,6 +1,9 @@
 // The verbs below `backup` that work on the snapshots in a store.
 #include "tools/quorate/verbs/snapshot.hpp"
 
+#include <sys/stat.h>
+#include <unistd.h>
+
 #include <algorithm>
 #include <fstream>
 #include <iostream>
@@ -36,6 +39,7 @@
 #include "tools/quorate/remote/local_backup.hpp"
 #include "tools/quorate/remote/target.hpp"
 #include "tools/quorate/restore/source.hpp"
+#include "tools/quorate/user/acting_user.hpp"
 #include "tools/quorate/user/named_files.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
@@ -269,7 +273,13 @@ bool mark_as_verified(store::ObjectStore& store, const std::string& place, const
                       Instant at, const Json& result) {
     // Only agents write there, since they account for its room.
     if (backup::is_local_backup(place)) return false;
-    const auto noted = backup::note_drill(store, snapshot.name, at, json_line(result));
+    // A file of root would be closed to a backup that runs as the owner of the directory.
+    constexpr std::string_view scheme = "file://";
+    const std::string path = place.substr(place.starts_with(scheme) ? scheme.size() : 0);
+    Result<void> noted;
+    if (struct stat folder{}; ::geteuid() == 0 && ::stat(path.c_str(), &folder) == 0)
+        noted = act_as({folder.st_uid, folder.st_gid}, RootRights::given_up);
+    if (noted) noted = backup::note_drill(store, snapshot.name, at, json_line(result));
     if (!noted) warn("the store keeps no mark of this verification: " + text_of(noted.error()));
     return noted.has_value();
 }
