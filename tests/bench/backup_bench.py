@@ -22,7 +22,6 @@ import http.client
 import itertools
 import json
 import os
-import pathlib
 import random
 import shutil
 import statistics
@@ -32,7 +31,11 @@ import sys
 import tempfile
 import time
 import urllib.request
+from collections.abc import Callable, Iterator, Sequence
 from compression import zstd
+from functools import partial
+from pathlib import Path
+from typing import Any
 
 from loopback import post, until
 from slow_s3 import SlowS3
@@ -42,26 +45,28 @@ TARGETS = {"restore from a directory": 0.10, "restore from S3": 0.20, "plan for 
 SOURCE, RESTORED = ("127.0.0.1", 23790), ("127.0.0.1", 23800)
 DAY_S = 86400
 
+type Write = dict[str, Any]
 
-def text(raw):
+
+def text(raw: bytes) -> str:
     return base64.b64encode(raw).decode()
 
 
-def varint(number):
+def varint(number: int) -> bytes:
     return bytes([number]) if number < 128 else bytes([number & 127 | 128]) + varint(number >> 7)
 
 
-def key_name(number):
+def key_name(number: int) -> bytes:
     return b"/registry/configmaps/default/%d" % number
 
 
-def run(*words, codes=(0,)):
+def run(*words: object, code: int = 0) -> None:
     done = subprocess.run([str(word) for word in words], capture_output=True, text=True, check=False)
-    if done.returncode not in codes:
+    if done.returncode != code:
         raise SystemExit(f"{words}: exit {done.returncode}: {done.stderr[-2000:]}")
 
 
-def start_etcd(program, data, member, *more):
+def start_etcd(program: str, data: Path, member: tuple[str, int], *more: str) -> subprocess.Popen[bytes]:
     url = "http://{}:{}".format(*member)
     return subprocess.Popen([program, "--data-dir", data, "--listen-client-urls", url, "--advertise-client-urls", url,
                              "--listen-peer-urls", f"http://127.0.0.1:{member[1] + 1}", *more],
@@ -71,10 +76,11 @@ def start_etcd(program, data, member, *more):
 class Source:
     """An etcd with one client, which therefore knows the record of each write."""
 
-    def __init__(self, options, folder, keys, size):
+    def __init__(self, options: argparse.Namespace, folder: Path, keys: int, size: int) -> None:
         self.etcd = start_etcd(options.etcd, folder / "source", SOURCE, "--unsafe-no-fsync",
                                f"--quota-backend-bytes={16 << 30}")
-        self.folder, self.random, self.versions, self.size = folder, random.Random(1), {}, size
+        self.folder, self.random = folder, random.Random(1)
+        self.versions: dict[bytes, tuple[int, int]] = {}
         until("etcd", lambda: post(SOURCE, "/v3/kv/range", {"key": "eA=="}))
         self.connection = http.client.HTTPConnection(*SOURCE, timeout=60)
         for batch in itertools.batched(range(keys), 100, strict=False):
@@ -83,14 +89,14 @@ class Source:
             self.versions |= {key_name(k): (revision, 1) for k in batch}
         self.revision = revision
 
-    def call(self, verb, body):
+    def call(self, verb: str, body: object) -> int:
         return int(post(SOURCE, "/v3/kv/" + verb, body, self.connection)["header"]["revision"])
 
-    def value(self, size):
+    def value(self, size: int) -> bytes:
         """It compresses to a quarter, as objects of Kubernetes do."""
         return self.random.randbytes(size // 4).hex().encode() * 2
 
-    def write(self, count, size):
+    def write(self, count: int, size: int) -> Iterator[Write]:
         """The writes, as etcd's KeyValue in JSON."""
         keys = list(self.versions)
         for _ in range(count):
@@ -101,18 +107,18 @@ class Source:
             yield {"key": key, "create_revision": created, "mod_revision": self.revision, "version": version + 1,
                    "value": value}
 
-    def snapshot(self, quorate, store):
+    def snapshot(self, quorate: str, store: Path) -> str:
         store.mkdir(parents=True)
         run(quorate, "backup", "create", store, "--endpoint", "http://{}:{}".format(*SOURCE))
         return next(store.glob("*.json")).name.removesuffix(".json")
 
-    def end(self):
+    def end(self) -> None:
         self.etcd.kill()
         self.etcd.wait()
         shutil.rmtree(self.folder / "source")
 
 
-def spread(writes, files):
+def spread(writes: Sequence[Write], files: int) -> Iterator[tuple[Sequence[Write], float]]:
     """Equal parts of the writes, each with a time of the last day."""
     began = time.time() - DAY_S
     for i in range(files):
@@ -120,7 +126,7 @@ def spread(writes, files):
             yield part, began + (i + 1) * DAY_S / files
 
 
-def write_piece(store, snapshot, writes, at):
+def write_piece(store: Path, snapshot: str, writes: Sequence[Write], at: float) -> None:
     """The format is that of adapters/backup/entries.hpp."""
     content = b""
     for kv in writes:
@@ -133,7 +139,7 @@ def write_piece(store, snapshot, writes, at):
     (store / name).write_bytes(zstd.compress(content + b"e" + struct.pack("<qqI", len(writes), 0, 0)))
 
 
-def write_peers_store(store, snapshot, revision, writes):
+def write_peers_store(store: Path, snapshot: Path, revision: int, writes: Sequence[Write]) -> None:
     store.mkdir(parents=True)
     with zstd.open(snapshot) as plain, gzip.open(store / f"Full-00000000-{revision:08}-1.gz", "wb", 1) as full:
         shutil.copyfileobj(plain, full, 1 << 20)
@@ -145,7 +151,7 @@ def write_peers_store(store, snapshot, revision, writes):
 
 
 class Bench:
-    def __init__(self, options, folder):
+    def __init__(self, options: argparse.Namespace, folder: Path) -> None:
         self.options, self.folder, self.quorate = options, folder, options.quorate
         self.s3 = SlowS3(folder, 0.02)
         keys = {"accessKeyID": "a", "secretAccessKey": "b", "region": "us-east-1", "endpoint": self.s3.url,
@@ -154,17 +160,17 @@ class Bench:
         os.environ.update(AWS_ENDPOINT_URL_S3=self.s3.url, AWS_ACCESS_KEY_ID="a", AWS_SECRET_ACCESS_KEY="b",
                           AWS_EC2_METADATA_DISABLED="true", NO_PROXY="127.0.0.1", HOME=str(folder),
                           AWS_APPLICATION_CREDENTIALS_JSON=str(folder / "keys.json"))
-        self.rows = {}
-        self.last = None
+        self.rows: dict[str, dict[str, float | None]] = {}
+        self.last: Write = {}
 
-    def note(self, what, ours, baseline=None):
+    def note(self, what: str, ours: float, baseline: float | None = None) -> None:
         self.rows[what] = {"quorate": round(ours, 3)}
         if baseline is not None:
             self.rows[what] |= {"baseline": round(baseline, 3), "ratio": round(ours / baseline, 3),
                                 "target": TARGETS.get(what)}
         print(what, self.rows[what], file=sys.stderr, flush=True)
 
-    def median_s(self, work, afterwards=lambda: None):
+    def median_s(self, work: Callable[[], object], afterwards: Callable[[], None] = lambda: None) -> float:
         times = []
         for _ in range(self.options.rounds):
             os.sync()
@@ -174,7 +180,7 @@ class Bench:
             afterwards()
         return statistics.median(times)
 
-    def write_the_day(self):
+    def write_the_day(self) -> None:
         scale, store = self.options.scale, self.folder / "day"
         source = Source(self.options, self.folder, int(100_000 * scale), 2560)
         snapshot, first = source.snapshot(self.quorate, store), source.revision
@@ -189,52 +195,53 @@ class Bench:
         with subprocess.Popen([self.quorate, "backup", "follow", store, "--endpoint", "http://{}:{}".format(*SOURCE)],
                               stdout=sys.stderr) as follow:
             until("the merge", lambda: len(os.listdir(store)) < small / 10, 1)
-            sizes = iter(lambda: (time.sleep(5), len(os.listdir(store)))[1], None)  # the poll period
-            merged = next(a for a, b in itertools.pairwise(sizes) if a == b)
+            merged = small
+            while merged != (merged := len(os.listdir(store))):
+                time.sleep(5)  # the poll period; the deletions have ended when two counts agree
             follow.terminate()
         source.end()
         self.note("objects", merged, small)
 
-    def await_last_write(self):
-        def has_it():
+    def await_last_write(self) -> None:
+        def has_it() -> bool:
             found = (post(RESTORED, "/v3/kv/range", {"key": text(self.last["key"])}) or {}).get("kvs", [{}])
-            return found[0].get("value") == text(self.last["value"])
+            return bool(found[0].get("value") == text(self.last["value"]))
         until("the last write", has_it)
 
-    def restore(self, store):
+    def restore(self, store: Path | str) -> None:
         run(self.quorate, "up", "--detach", "--replicas", 1, "--no-tls", "--port-base", RESTORED[1], "--etcd",
             self.options.etcd, "--dir", self.folder / "d", "--from", store, "--accept-loss", "signature",
             "--set", "quota=8GiB")
         self.await_last_write()
 
-    def end_cluster(self):
+    def end_cluster(self) -> None:
         run(self.quorate, "down", "--dir", self.folder / "d")
         shutil.rmtree(self.folder / "d")
 
-    def peers_restore_s(self, provider):
-        running = []
+    def peers_restore_s(self, provider: str) -> float | None:
+        running: list[subprocess.Popen[bytes]] = []
 
-        def restore():
+        def restore() -> None:
             run(self.options.peer, "restore", "--storage-provider", provider, "--store-container", "peer",
                 "--data-dir", self.folder / "p", "--restoration-temp-snapshots-dir", self.folder / "p.tmp")
             running.append(start_etcd(self.options.etcd, self.folder / "p", RESTORED))
             self.await_last_write()
 
-        def end():
+        def end() -> None:
             running[-1].kill()
             running[-1].wait()
             shutil.rmtree(self.folder / "p")
         return self.median_s(restore, end) if self.options.peer else None
 
-    def time_restores(self):
-        for what, store, provider in [("restore from a directory", self.folder / "day", "Local"),
+    def time_restores(self) -> None:
+        for what, store, provider in [("restore from a directory", str(self.folder / "day"), "Local"),
                                       ("restore from S3", "s3://day", "S3")]:
-            ours = self.median_s(lambda store=store: self.restore(store), self.end_cluster)
+            ours = self.median_s(partial(self.restore, store), self.end_cluster)
             self.note(what, ours, self.peers_restore_s(provider))
         self.note("restore from S3 before the merge",
                   self.median_s(lambda: self.restore("s3://unmerged"), self.end_cluster))
 
-    def time_questions(self):
+    def time_questions(self) -> None:
         (self.folder / "whole").mkdir()
         with (self.folder / "whole/day").open("wb") as whole:
             for piece in (self.folder / "day").glob("*.tail.zst"):
@@ -249,11 +256,10 @@ class Bench:
                 ("history of one key, without --since", ("history", key, "--from", "s3://day"), 0),
                 ("plan for one key", ("restore", "plan", "s3://day", "--key", key, *cluster), 0),
                 ("plan for a mistyped key", ("restore", "plan", "s3://day", "--key", key + "x", *cluster), 2)]:
-            self.note(what, self.median_s(lambda words=words, code=code: run(self.quorate, *words, codes=(code,))),
-                      download)
+            self.note(what, self.median_s(partial(run, self.quorate, *words, code=code)), download)
         self.end_cluster()
 
-    def peaks_mib(self, store, *words):
+    def peaks_mib(self, store: Path, *words: str) -> tuple[float, float]:
         """Of disk and of memory."""
         disk = self.folder / "disk"
         most = 0
@@ -263,14 +269,14 @@ class Bench:
             while get.poll() is None:
                 most = max(most, shutil.disk_usage(disk).used)
                 # The figure of wait4() would include this program's own memory from before exec.
-                status = pathlib.Path(f"/proc/{get.pid}/status").read_text().split()
+                status = Path(f"/proc/{get.pid}/status").read_text().split()
                 if "VmHWM:" in status:
                     memory_kib = int(status[status.index("VmHWM:") + 1])
                 time.sleep(0.002)  # the sampling period
         (disk / "x.db").unlink()
         return most / 2**20, memory_kib / 2**10
 
-    def measure_room(self):
+    def measure_room(self) -> None:
         keys, store = int(6000 * self.options.scale), self.folder / "rewritten"
         source = Source(self.options, self.folder, keys, 16 << 10)
         snapshot = source.snapshot(self.quorate, store)
@@ -285,7 +291,7 @@ class Bench:
             self.note(what, changes, alone)
 
 
-def main():
+def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--quorate", type=os.path.abspath, default="build/tools/quorate/quorate")
     parser.add_argument("--etcd", type=os.path.abspath, required=True)
@@ -299,7 +305,7 @@ def main():
     run("ip", "link", "set", "lo", "up")
     with tempfile.TemporaryDirectory() as folder:
         os.chdir(folder)
-        bench = Bench(options, pathlib.Path(folder))
+        bench = Bench(options, Path(folder))
         bench.write_the_day()
         bench.time_restores()
         bench.time_questions()
