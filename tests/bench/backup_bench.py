@@ -83,7 +83,7 @@ class Source:
         self.versions: dict[bytes, tuple[int, int]] = {}
         until("etcd", lambda: post(SOURCE, "/v3/kv/range", {"key": "eA=="}))
         self.connection = http.client.HTTPConnection(*SOURCE, timeout=60)
-        for batch in itertools.batched(range(keys), 100, strict=False):
+        for batch in itertools.batched(range(keys), 50, strict=False):
             puts = [{"request_put": {"key": text(key_name(k)), "value": text(self.value(size))}} for k in batch]
             revision = self.call("txn", {"success": puts})
             self.versions |= {key_name(k): (revision, 1) for k in batch}

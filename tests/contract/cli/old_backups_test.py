@@ -33,6 +33,12 @@ class OldBackups(unittest.TestCase):
                     usage = json.loads(quorate("usage", "--snapshot-file", file, "--output", "json"))
                     self.assertEqual((usage["revision"], usage["total"]["keys"]), (revision, keys))
 
+    def test_history_has_the_writes_in_the_snapshot_and_after_it(self):
+        for store in (ROOT / "tests/golden/backups").iterdir():
+            with self.subTest(release=store.name):
+                listed = json.loads(quorate("history", "deleted", "--from", f"file://{store}", "--output", "json"))
+                self.assertEqual([write["what"] for write in listed["writes"]], ["created", "deleted"])
+
 
 if __name__ == "__main__":
     unittest.main(argv=sys.argv[:1])
