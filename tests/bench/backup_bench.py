@@ -263,8 +263,8 @@ class Bench:
         """Of disk and of memory."""
         disk = self.folder / "disk"
         most = 0
-        with subprocess.Popen([self.quorate, "backup", "get", store, "--to", disk / "x.db", "--accept-loss",
-                               "signature", *words], stdout=subprocess.DEVNULL) as get:
+        with subprocess.Popen([self.quorate, "backup", "get", store, *words, "--to", disk / "x.db", "--accept-loss",
+                               "signature"], stdout=subprocess.DEVNULL) as get:
             memory_kib = 0
             while get.poll() is None:
                 most = max(most, shutil.disk_usage(disk).used)
@@ -285,7 +285,7 @@ class Bench:
         source.end()
         (self.folder / "disk").mkdir()
         run("mount", "-t", "tmpfs", "bench", self.folder / "disk")
-        peaks = zip(self.peaks_mib(store), self.peaks_mib(store, "--snapshot", snapshot), strict=True)
+        peaks = zip(self.peaks_mib(store), self.peaks_mib(store, snapshot), strict=True)
         run("umount", self.folder / "disk")
         for what, (changes, alone) in zip(("disk", "memory"), peaks, strict=True):
             self.note(what, changes, alone)
