@@ -22,7 +22,7 @@ HAS_FINDINGS = 9
 # The pages in the order in which they run, each with the commands that prepare it.
 TOUR = {
     "docs/servers/trial.md": [],
-    "README.md": ["rm -r quorate-data/server-1"],
+    "README.md": ["mv quorate-data/server-1 lost && rm -r lost"],
     "docs/check.md": [],
     "docs/certificates.md": [],
     "docs/servers/backup.md": [],
@@ -31,7 +31,7 @@ TOUR = {
     "docs/usage.md": [],
     "docs/settings.md": [],
     "docs/status.md": ["quorate wait"],
-    "docs/runbooks/lost-majority.md": ["rm -r quorate-data/server-1 quorate-data/server-2"],
+    "docs/runbooks/lost-majority.md": ["mkdir lost && mv quorate-data/server-[12] lost && rm -r lost"],
     "docs/restore.md": ["quorate wait --timeout 5m", "quorate backup disable", "quorate backup create",
                         "etcdctl del greeting", "etcdctl put /app/a 3"],
 }
