@@ -173,7 +173,7 @@ void Metrics::state_is(const State& state) {
     families_->restarting.Set(running_rollout(facts) != nullptr ? 1 : 0);
     families_->operation_failed.Set(stage_is(facts, OperationStage::failed) ? 1 : 0);
     families_->stop_deferred.Set(facts.stop_is_deferred ? 1 : 0);
-    families_->desired.Set(facts.desired ? facts.desired->replicas : 0);
+    families_->desired.Set(facts.desired ? facts.desired->size() : 0);
     families_->event.Set(static_cast<double>(state.seq.value));
     const ProbeFact* own = facts.probes.find(facts.settings.self);
     const auto live = own && own->status.storage ? own->status.storage->live : std::nullopt;

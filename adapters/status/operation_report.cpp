@@ -39,7 +39,7 @@ void describe_restore(OperationReport& report, const Restore& restore, const Fac
 
 void describe_rollout(OperationReport& report, const Rollout& rollout, const Facts& facts) {
     const std::vector<Ordinal> left = outdated_replicas(facts);
-    report.total = rollout.only ? 1 : facts.desired ? facts.desired->replicas : 0;
+    report.total = rollout.only ? 1 : facts.desired ? facts.desired->size() : 0;
     report.done = report.total - static_cast<std::uint32_t>(left.size());
     // A replica counts as done a moment before it gives the turn back.
     std::optional<Ordinal> turn = facts.record->turn;
@@ -108,7 +108,7 @@ std::string deferred_stop_waits_for(const Facts& facts) {
     if (!facts.stop_is_deferred || facts.stop_requested) return {};
     const Ordinal self = facts.settings.self;
     std::vector<Ordinal> down;
-    for (Ordinal other{0}; facts.desired && other.value < facts.desired->replicas; ++other.value)
+    for (const Ordinal other : facts.desired.value_or(Desired{}).ordinals())
         if (other != self && !serves(facts, other)) down.push_back(other);
     if (!down.empty()) return named(down) + " to serve";
     if (facts.record && facts.record->turn && facts.record->turn != self)

@@ -179,6 +179,13 @@ TEST_F(WatchedOperation, HasOneLineForEachRestart) {
     EXPECT_THAT(printed(), HasSubstr("  finishes (3 of 3 done)\n"));
 }
 
+TEST_F(WatchedOperation, DoesNotCountAServerThatWasReplaced) {
+    runs(Rollout{}, OperationStage::open);
+    for (State& state : agents)
+        state.facts.desired = Desired{.replicas = 4, .vacant = 1 << 1};
+    EXPECT_THAT(printed(), HasSubstr("(0 of 3 done)"));
+}
+
 TEST_F(WatchedOperation, SaysOnceWhatAStuckStepWaitsFor) {
     runs(Rollout{}, OperationStage::open);
     for (State& state : agents)
