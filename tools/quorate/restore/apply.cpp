@@ -137,6 +137,11 @@ Result<bool> has_quorum(Remote& target) {
     return std::ranges::any_of(status.members, agent::serves_clients);
 }
 
+bool was_carried_out(Remote& target, const std::string& token) {
+    const auto last = last_operation(target).value_or(std::nullopt);
+    return last && last->id == id_for_plan(token, last->id) && last->stage == OperationStage::done;
+}
+
 Result<bool> watch_or_refuse(Remote& target, const std::string& token, Span timeout) {
     const auto status = QUORATE_TRY(target.status());
     if (status.desired == 0U)

@@ -18,6 +18,9 @@ inline constexpr const char* not_requested_yet = "interrupted; no restore was re
 // Whether any member serves clients. Unavailable: the status cannot be read.
 Result<bool> has_quorum(Remote& target);
 
+// The last operation is the restore of this plan, and it is done.
+bool was_carried_out(Remote& target, const std::string& token);
+
 // The first step of a command, before it reads the source. Watches the restore of this plan if it
 // is running, and refuses if it is done, another operation runs, or the cluster is paused. True:
 // it has watched the restore to its end. False: a restore can be requested.

@@ -430,7 +430,9 @@ Result<PartialRestoreOutcome> apply_partial_restore(const PartialRestoreArgument
     if (!arguments.exact && count_of(*done, KeyAction::overwrite) > 0)
         std::cout << "the overwritten values are those of revision " << planned_at.value << "\n";
     std::cout << std::flush;
-    return PartialRestoreOutcome{planned_at, count_of(*done, KeyAction::keep_newer)};
+    const auto writes = [](const auto& one) { return one.second.writes() || one.second.erases(); };
+    return PartialRestoreOutcome{planned_at, count_of(*done, KeyAction::keep_newer),
+                                 std::ranges::any_of(done->steps, writes)};
 }
 
 Result<void> check_is_complete(const PartialRestoreArguments& arguments,

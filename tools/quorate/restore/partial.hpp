@@ -67,6 +67,7 @@ Result<PartialRestorePreview> preview_partial_restore(const PartialRestoreArgume
 struct PartialRestoreOutcome {
     Revision planned_at;        // the state that undoes it
     std::size_t kept_keys = 0;  // that a client wrote after the plan was made
+    bool has_written = false;
 };
 // `source` and `token`: those of the preview. Prints what was changed.
 Result<PartialRestoreOutcome> apply_partial_restore(const PartialRestoreArguments& arguments,
