@@ -82,7 +82,7 @@ void close_real_stdout_in_child() {
 
 std::string last_line_of(const Outcome& outcome) {
     const std::string line = with_names(outcome.message);
-    if (outcome.has_changed) return line;
+    if (outcome.has_changed || !outcome.was_asked_to_change) return line;
     return (line.empty() ? "" : line + "; ") + "nothing was changed";
 }
 
@@ -90,7 +90,10 @@ nlohmann::json json_of_success(const JsonRun& run) {
     nlohmann::json json = run.outcome.fields;
     const std::string line = last_line_of(run.outcome);
     json["changed"] = run.outcome.has_changed;
-    json["message"] = line.empty() ? run.printed.text() : line;
+    if (!run.outcome.was_asked_to_change)
+        json["message"] = "nothing was changed";
+    else
+        json["message"] = line.empty() ? run.printed.text() : line;
     return json;
 }
 
@@ -116,7 +119,14 @@ Outcome Outcome::with(const std::string& name, nlohmann::json value) const {
 
 Outcome changed(std::string message) { return {true, std::move(message)}; }
 
+Result<Outcome> as_change(const Result<void>& done) {
+    QUORATE_TRY(done);
+    return changed();
+}
+
 Outcome unchanged(std::string message) { return {false, std::move(message)}; }
+
+Outcome listing() { return {.was_asked_to_change = false}; }
 
 void runs_change(const Verb& verb, const std::function<Result<Outcome>()>& act) {
     // run_program acts on the value, since a failure may come before the option is parsed.
@@ -132,6 +142,13 @@ void runs_change(const Verb& verb, const std::function<Result<Outcome>()>& act) 
             std::cout << line << std::endl;
         return {};
     });
+}
+
+bool hand_over_json_outcome() {
+    if (!json_run) return false;
+    std::cout.flush();
+    ::dup2(json_run->real_stdout, STDOUT_FILENO);
+    return true;
 }
 
 void begin_json_outcome() {

@@ -24,16 +24,25 @@ struct Outcome {
     // The last line of the text. Empty: the verb has printed that line itself.
     std::string message = {};
     nlohmann::json fields = nlohmann::json::object();  // only in JSON
+    bool was_asked_to_change = true;
 
     [[nodiscard]] Outcome with(const std::string& name, nlohmann::json value) const;
 };
 
 Outcome changed(std::string message = "");
+// changed(), unless `done` is a failure.
+Result<Outcome> as_change(const Result<void>& done);
 // The text ends with "nothing was changed", so `message` need not say that.
 Outcome unchanged(std::string message = "");
+// Of a use of the verb that only prints, such as that with --plan. The text gets no further line.
+Outcome listing();
 
 // In place of Verb::runs. Adds the option --output.
 void runs_change(const Verb& verb, const std::function<Result<Outcome>()>& act);
+
+// For a verb that is about to replace this process with another Quorate. True: that one must be
+// given --output json, and it prints the object.
+bool hand_over_json_outcome();
 
 // The rest is for run_program.
 

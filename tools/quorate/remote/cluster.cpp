@@ -19,6 +19,7 @@
 #include "adapters/questions/program_line.hpp"
 #include "adapters/questions/questions.hpp"
 #include "core/base/limits.hpp"
+#include "tools/cli/outcome.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/remote/unfinished_change.hpp"
 
@@ -333,6 +334,7 @@ Failure Cluster::become(const Pod& pod, const Words& command, const std::string&
             return failed("pass input to", errno, kubectl_.front()).error();
     }
     Words words = exec_words(pod, command, !input.empty());
+    if (hand_over_json_outcome()) words.emplace_back("--output=json");
     words.insert(words.begin(), kubectl_.begin(), kubectl_.end());
     std::vector<char*> arguments;
     for (std::string& word : words)
