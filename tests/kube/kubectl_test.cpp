@@ -512,7 +512,7 @@ TEST_F(Kubectl, AClusterGoesBackToASnapshotAlsoWithoutItsClaims) {
     EXPECT_EQ(etcdctl(2, {"get", "/registry/secrets/ns/b"}), "");
     EXPECT_EQ(cluster().record().epoch, Epoch{2});
     EXPECT_FALSE(cluster().set_aside(0).empty()) << "today's data";
-    EXPECT_EQ(quorate(apply).status, refused) << "the plan is carried out";
+    EXPECT_TRUE(has(must_quorate(apply), "carried out already"));
 
     cluster().scale(0);
     cluster().await_no_pods();

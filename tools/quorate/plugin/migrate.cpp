@@ -1,6 +1,7 @@
 // kubectl quorate migrate: runs the verbs of `quorate migrate` in pod 0, which keeps the migration
 // as a server does. Only the source's password and certificates are read on this machine.
 #include "adapters/migration/source_files.hpp"
+#include "tools/cli/outcome.hpp"
 #include "tools/quorate/accept_loss.hpp"
 #include "tools/quorate/plugin/verbs.hpp"
 #include "tools/quorate/print/output.hpp"
@@ -58,7 +59,12 @@ void add_migrate(const Verb& program) {
     const auto add = [&](const char* name, const char* help) {
         const Verb verb = migrate.add_verb(name, help);
         add_target_by_flag(verb, arguments->target);
-        verb.runs([arguments, name] { return migrate_in_first_pod(*arguments, name); });
+        const auto act = [arguments, name] { return migrate_in_first_pod(*arguments, name); };
+        constexpr std::string_view changing[] = {"apply", "abort", "finish"};
+        if (std::ranges::count(changing, name) > 0)
+            runs_change(verb, [act] { return as_change(act()); });
+        else
+            verb.runs(act);
         return verb;
     };
     const auto add_timeout = [&](const Verb& verb) {

@@ -8,6 +8,7 @@
 #include "adapters/json/text.hpp"
 #include "adapters/kube/objects.hpp"
 #include "core/base/limits.hpp"
+#include "tools/cli/outcome.hpp"
 #include "tools/quorate/kubernetes/vcluster_marks.hpp"
 #include "tools/quorate/plugin/verbs.hpp"
 #include "tools/quorate/remote/cluster.hpp"
@@ -63,12 +64,9 @@ struct ResumeArguments : CommonArguments {
     std::optional<std::uint32_t> replicas;
 };
 
-Result<void> pause(const CommonArguments& arguments) {
+Result<Outcome> pause(const CommonArguments& arguments) {
     const auto cluster = QUORATE_TRY(Cluster::find(arguments));
-    if (cluster.replicas() == 0) {
-        std::cout << cluster.name() << " is already paused" << std::endl;
-        return {};
-    }
+    if (cluster.replicas() == 0) return unchanged(cluster.name() + " is already paused");
     if (const std::string why = loses_data(cluster.statefulset()); !why.empty())
         return failure_of(FailureCause::refusal, cluster.name() + " cannot be paused: " + why);
     const Json claims = QUORATE_TRY(cluster.get({"persistentvolumeclaims"}));
@@ -84,10 +82,10 @@ Result<void> pause(const CommonArguments& arguments) {
     std::cout << cluster.name() << " is pausing: its " << cluster.replicas()
               << " replicas will stop, but members and data are kept; resume with "
               << cluster.command("resume") << std::endl;
-    return {};
+    return changed();
 }
 
-Result<void> resume(const ResumeArguments& arguments) {
+Result<Outcome> resume(const ResumeArguments& arguments) {
     const auto cluster = QUORATE_TRY(Cluster::find(arguments));
     Json removed{{replicas_before_pause, nullptr}};
     if (cluster.is_in_vcluster())
@@ -98,7 +96,7 @@ Result<void> resume(const ResumeArguments& arguments) {
             QUORATE_TRY(cluster.scale(cluster.statefulset(), cluster.replicas(), removed));
         std::cout << cluster.name() << " is not paused: " << cluster.replicas()
                   << " replicas are desired" << std::endl;
-        return {};
+        return Outcome{is_paused_for_vcluster(cluster)};
     }
     if (const std::string pod = QUORATE_TRY(pod_of_vcluster_restore(cluster)); !pod.empty())
         return failure_of(
@@ -118,7 +116,7 @@ Result<void> resume(const ResumeArguments& arguments) {
             "replica count with --replicas: a lower count would remove members");
     QUORATE_TRY(cluster.scale(cluster.statefulset(), *replicas, removed));
     std::cout << cluster.name() << " is resuming with " << *replicas << " replicas" << std::endl;
-    return {};
+    return changed();
 }
 
 }  // namespace
@@ -127,14 +125,14 @@ void add_pause(const Verb& program) {
     auto arguments = std::make_shared<ResumeArguments>();
     const Verb pausing = program.add_verb("pause", "stops all replicas; members and data are kept");
     add_target(pausing, *arguments);
-    pausing.runs([arguments] { return pause(*arguments); });
+    runs_change(pausing, [arguments] { return pause(*arguments); });
     const Verb resuming = program.add_verb("resume", "starts as many replicas as before the pause");
     add_target(resuming, *arguments);
     resuming
         .add_option("--replicas", arguments->replicas,
                     "number of replicas to start; default: as many as before the pause")
         .in_range(1U, limits::replicas_max);
-    resuming.runs([arguments] { return resume(*arguments); });
+    runs_change(resuming, [arguments] { return resume(*arguments); });
 }
 
 }  // namespace quorate::cli::kubectl

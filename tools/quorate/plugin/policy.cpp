@@ -3,6 +3,7 @@
 #include <iostream>
 
 #include "tools/cli/duration.hpp"
+#include "tools/cli/outcome.hpp"
 #include "tools/quorate/kubernetes/policy.hpp"
 #include "tools/quorate/kubernetes/replace.hpp"
 #include "tools/quorate/plugin/verbs.hpp"
@@ -56,12 +57,13 @@ Result<void> apply_policy(const Cluster& cluster, const PolicyArguments& argumen
     return finish_policy(cluster);
 }
 
-Result<void> policy(const PolicyArguments& arguments) {
+Result<Outcome> policy(const PolicyArguments& arguments) {
     const auto cluster = QUORATE_TRY(find_for_change(arguments, "policy", arguments.timeout));
     const std::string policy = in_kubernetes(arguments.policy);
     if (cluster.statefulset().value("/spec/podManagementPolicy"_json_pointer, "") == policy) {
         std::cout << cluster.name() << " has " << policy << " already" << std::endl;
-        return finish_policy(cluster);
+        QUORATE_TRY(finish_policy(cluster));
+        return unchanged();
     }
     if (cluster.is_in_vcluster() && policy != "Parallel")
         return failure_of(FailureCause::refusal,
@@ -73,9 +75,10 @@ Result<void> policy(const PolicyArguments& arguments) {
     if (const std::string why = pods_refusal(states_of(cluster.pods())); !why.empty())
         return failure_of(FailureCause::refusal, cluster.name() + ": " + why);
     const PodStates kept = kept_in(states_of(cluster.pods()));
-    if (!arguments.token.empty()) return apply_policy(cluster, arguments, arguments.timeout);
+    if (!arguments.token.empty())
+        return as_change(apply_policy(cluster, arguments, arguments.timeout));
     print_plan(cluster, arguments, kept);
-    return {};
+    return listing().with("plan_id", policy_token(cluster.statefulset(), policy));
 }
 
 }  // namespace
@@ -91,7 +94,7 @@ void add_policy(const Verb& program) {
         to.add_option("--timeout", arguments->timeout,
                       "how long to wait for the Kubernetes controllers")
             .show_default();
-        to.runs([arguments, name] {
+        runs_change(to, [arguments, name] {
             arguments->policy = name;
             return policy(*arguments);
         });

@@ -10,6 +10,7 @@
 #include "adapters/json/text.hpp"
 #include "adapters/kube/quantity.hpp"
 #include "tools/cli/duration.hpp"
+#include "tools/cli/outcome.hpp"
 #include "tools/quorate/kubernetes/former_release.hpp"
 #include "tools/quorate/kubernetes/policy.hpp"
 #include "tools/quorate/kubernetes/replace.hpp"
@@ -196,12 +197,18 @@ class Resize {
     const Span wait_;
 };
 
-Result<void> resize(const ResizeArguments& arguments) {
+Result<Outcome> resize(const ResizeArguments& arguments) {
     const auto size = kube::parse_quantity(arguments.storage);
     if (!size)
         return bad_input("--storage: \"" + arguments.storage + "\" is not a size such as 20Gi");
     const auto cluster = QUORATE_TRY(find_for_change(arguments, "resize", arguments.timeout));
-    return Resize(cluster, arguments, *size, arguments.timeout).carry_out();
+    QUORATE_TRY(Resize(cluster, arguments, *size, arguments.timeout).carry_out());
+    // Each step that has something to do ends in a new generation of the StatefulSet, or a new one.
+    const Json after = cluster.statefulset_now().value_or(Json());
+    const auto is_same = [&](const char* path) {
+        return field(after, path) == field(cluster.statefulset(), path);
+    };
+    return Outcome{!is_same("/metadata/uid") || !is_same("/metadata/generation")};
 }
 
 }  // namespace
@@ -214,7 +221,7 @@ void add_resize(const Verb& program) {
     verb.add_option("--storage", arguments->storage, "new size of each volume, such as 20Gi")
         .required();
     verb.add_option("--timeout", arguments->timeout, "timeout for each step").show_default();
-    verb.runs([arguments] { return resize(*arguments); });
+    runs_change(verb, [arguments] { return resize(*arguments); });
 }
 
 }  // namespace quorate::cli::kubectl

@@ -13,6 +13,7 @@
 #include "adapters/revisions/lost_keys.hpp"
 #include "adapters/revisions/partial_restore.hpp"
 #include "adapters/status/losses.hpp"
+#include "tools/cli/outcome.hpp"
 #include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/restore/restores.hpp"
 #include "tools/quorate/restore/source.hpp"
@@ -151,8 +152,8 @@ std::string render_loss(const LossArguments& arguments, const LostWrites& lost,
            command_line(prompt, loss_action(lost, {"--accept"})) + "\n";
 }
 
-Result<void> show_or_restore(const LossArguments& arguments, const LostWrites& lost,
-                             Remote& target) {
+Result<Outcome> show_or_restore(const LossArguments& arguments, const LostWrites& lost,
+                                Remote& target) {
     const Scratch scratch(scratch_path(workplace_of(target), "restore"));
     QUORATE_TRY(make_directory(scratch.path()));
     const std::filesystem::path left = scratch / "left.db";
@@ -173,15 +174,17 @@ Result<void> show_or_restore(const LossArguments& arguments, const LostWrites& l
     const auto plan = QUORATE_TRY(
         from_cluster(plan_or_restore(arguments, *member.client, saved, keys.shared, now)));
     std::cout << render_loss(arguments, lost, keys, plan, target.prompt()) << std::flush;
-    if (plan.blocking_namespace.empty()) return {};
+    const auto writes = [](const auto& entry) { return entry.second.writes(); };
+    if (plan.blocking_namespace.empty())
+        return arguments.restores ? Outcome{std::ranges::any_of(plan.steps, writes)} : listing();
     return failure_of(FailureCause::refusal,
                       "namespace " + escaped_key(plan.blocking_namespace) +
                           " is terminating, and Kubernetes would delete its objects again; try "
                           "again when it is gone");
 }
 
-Result<void> accept_lost_writes(const LossArguments& arguments, const LostWrites& lost,
-                                Remote& target) {
+Result<Outcome> accept_lost_writes(const LossArguments& arguments, const LostWrites& lost,
+                                   Remote& target) {
     if (lost.replica) {
         const std::string folder =
             QUORATE_TRY(target.ask(*lost.replica, questions::AcceptLoss{lost.place}));
@@ -199,10 +202,10 @@ Result<void> accept_lost_writes(const LossArguments& arguments, const LostWrites
         const auto status = target.status();
         return !status || std::ranges::none_of(status->problems, is_it);
     });
-    return {};
+    return changed();
 }
 
-Result<void> run_loss(const LossArguments& arguments) {
+Result<Outcome> run_loss(const LossArguments& arguments) {
     const auto target = QUORATE_TRY(find_remote(arguments, Needs::files));
     const LostWrites lost = QUORATE_TRY(find_loss(arguments, *target));
     return arguments.accepts ? accept_lost_writes(arguments, lost, *target)
@@ -235,7 +238,7 @@ void add_loss_verb(const Verb& set_aside, NewLocator new_locator) {
     verb.add_flag("--accept", arguments->accepts,
                   "go on without what is missing; deletes nothing, but the data may be pruned")
         .excludes({"--restore"});
-    verb.runs([arguments] { return run_loss(*arguments); });
+    runs_change(verb, [arguments] { return run_loss(*arguments); });
 }
 
 }  // namespace quorate::cli
