@@ -16,6 +16,7 @@
 #include "tools/quorate/print/progress_bar.hpp"
 #include "tools/quorate/restore/prepare.hpp"
 #include "tools/quorate/server/formats.hpp"
+#include "tools/quorate/server/settings_file.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
 namespace {
@@ -60,6 +61,23 @@ void add_verbs(const quorate::cli::Verb& program) {
     add_version(program);
 }
 
+// A mistake in the file of settings is reported as one of the verb, in the format that was asked
+// for.
+int run_quorate(char* program, const std::vector<std::string>& typed) {
+    using namespace quorate::cli;
+    const auto completed = with_settings_file(typed, server_settings_file);
+    std::vector<std::string> words = completed.value_or(typed);
+    std::vector<char*> pointers{program};
+    for (std::string& word : words)
+        pointers.push_back(word.data());
+    const auto before = [&](const Invocation& command) -> quorate::Result<void> {
+        QUORATE_TRY(completed);
+        return enter_directory(command);
+    };
+    return run_program("quorate", guide_to_quorate(), add_verbs, static_cast<int>(pointers.size()),
+                       pointers.data(), before);
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -83,5 +101,5 @@ int main(int argc, char** argv) {
                        {argv + 1, argv + argc});
     if (kubectl::is_plugin(argv[0]))
         return run_program("kubectl quorate", guide_to_plugin(), kubectl::add_verbs, argc, argv);
-    return run_program("quorate", guide_to_quorate(), add_verbs, argc, argv, enter_directory);
+    return run_quorate(argv[0], {argv + 1, argv + argc});
 }

@@ -43,11 +43,12 @@ quorate_cli = static_library('quorate_cli',
   'restore/lost_writes.cpp',
   'verbs/snapshot_copy.cpp',
   'history/sources.cpp', 'history/value_text.cpp', 'history/writes.cpp', 'verbs/history.cpp',
+  'server/removed_names.cpp', 'server/settings_file.cpp',
   include_directories: root,
   cpp_args: '-DQUORATE_VERSION="' + meson.project_version() + '"',
   link_with: [cli_lib, adapters_agent, adapters_http, adapters_kube, adapters_machine_place, adapters_pod_place, adapters_server_place, adapters_backup_run, adapters_migration, adapters_vcluster, adapters_journal, adapters_machine, adapters_pki,
     adapters_checkup, adapters_conversion, adapters_process, adapters_questions, core, core_wire, replay_lib, incident_lib],
-  dependencies: [light, json, boost, protobuf, threads],
+  dependencies: [light, json, boost, protobuf, threads, yaml],
   override_options: together)
 
 quorate = executable('quorate', 'main.cpp',
