@@ -411,7 +411,7 @@ class PlainCluster(WithOwnersEtcd):
 
         apply = printed_command(self.a.must("quorate adopt plan"))
         etcdctl = self.client_settings + "etcdctl "
-        self.assert_refused(self.a, "quorate adopt undo", "nothing to undo")
+        self.assertIn("nothing to undo", self.a.must("quorate adopt undo"))
         self.assert_refused(self.a, "quorate adopt apply", "quorate adopt plan prints it")
         self.assert_refused(self.a, "quorate adopt plan --unit nothing", "no such unit")
         refused_while("systemctl stop etcd", "systemctl start etcd", "pg_c", on=self.c)

@@ -117,7 +117,7 @@ TEST_F(Restore, DoesWhatItsPlanSays) {
     EXPECT_TRUE(cluster().has_set_aside(0, "replaced-by-restore"));
     for (const int other : {1, 2})
         EXPECT_FALSE(cluster().set_aside(other).empty()) << "today's data of replica " << other;
-    EXPECT_EQ(apply(shown["plan_id"]).status, 5) << "the plan is carried out";
+    EXPECT_NE(apply(shown["plan_id"]).out.find("carried out already"), std::string::npos);
     await_no_copies();
 }
 

@@ -174,7 +174,7 @@ TEST_F(Salvage, DatabasesOlderThanTheirSnapshotsAreCompletedFromTheLogs) {
             EXPECT_TRUE(disk::bytes_of(kept / "wal" / segment(0).filename()) == log);
         }
     }
-    EXPECT_THAT(recover({"apply", "--approve", made["plan_id"]}).err,
+    EXPECT_THAT(recover({"apply", "--approve", made["plan_id"]}).out,
                 HasSubstr("carried out already"));
 }
 

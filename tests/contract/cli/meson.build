@@ -17,6 +17,8 @@ endforeach
 
 test('any_etcd', find_program('any_etcd_test.py'), args: [meson.project_source_root(), quorate], suite: 'contract', timeout: 600)
 
+test('outcome', find_program('outcome_test.py'), args: [meson.project_source_root(), quorate], suite: 'contract', timeout: 300)
+
 test('sudo', find_program('sudo_test.py'), args: [meson.project_source_root(), quorate], suite: 'contract', timeout: 600)
 
 migrating_replica = executable('migrating_replica', 'migrating_replica.cpp',

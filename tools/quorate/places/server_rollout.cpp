@@ -52,6 +52,13 @@ Result<void> roll_out(ServerRemote& target, const RolloutRequest& request, Span 
     }));
     const Result<void> done = run_operation(target, operation, timeout);
     if (done || done.error().cause != FailureCause::refusal) return done;
+    // The same command on another server may have been first, as in a playbook.
+    if (const auto other = last_operation(target).value_or(std::nullopt);
+        other && other->id != request.id && other->stage < OperationStage::reverting &&
+        !has_ended(*other) && has_same_change(layout, *other, request.change)) {
+        machine::discard_generation(target.config_changer(), request.id);
+        return watch_operation(target, other->id, timeout);
+    }
     const auto refusal = printed_now(done.error());
     if (unfinished_rollout(layout).value_or(Operation()).id != request.id)
         machine::discard_generation(target.config_changer(), request.id);

@@ -120,6 +120,7 @@ Result<void> check_installation(const ServerArguments& arguments, const machine:
     QUORATE_TRY(check_service_can_use(installed_program()));
     QUORATE_TRY(check_service_can_use(layout.root()));
     QUORATE_TRY(check_no_store_is_overlooked(arguments, layout));
+    QUORATE_TRY(machine::parse_assignments(arguments.settings));
     return check_place_is_roots(layout);
 }
 
@@ -154,17 +155,31 @@ bool runs_this_program(pid_t pid) {
                                        gone);
 }
 
-// A reload restarts the agent, so a command that is only repeated causes none.
-Result<void> start_service(const machine::Layout& layout, bool has_new_options) {
+// False: the unit was as it should be.
+Result<bool> install_unit(const machine::Layout& layout) {
+    const std::string text = unit_text(installed_program(), layout.root());
+    const bool was_in_place = read_file(unit_file).value_or(std::nullopt) == text &&
+                              run_tool({"systemctl", "--quiet", "is-enabled", "quorate"});
+    // An earlier command may have been killed before systemd had read the file.
+    QUORATE_TRY(write_unit_file(unit_file, text));
+    QUORATE_TRY(run_tool({"systemctl", "--quiet", "enable", "quorate"}));
+    return !was_in_place;
+}
+
+// A reload restarts the agent, so a command that is only repeated causes none. False: the service
+// ran as it should.
+Result<bool> start_service(const machine::Layout& layout, bool has_new_options) {
     const SystemUser user = QUORATE_TRY(user_of_service());
     QUORATE_TRY(give_to_service(layout, user));
-    QUORATE_TRY(write_unit_file(unit_file, unit_text(installed_program(), layout.root())));
-    QUORATE_TRY(run_tool({"systemctl", "--quiet", "enable", "quorate"}));
+    const bool has_new_unit = QUORATE_TRY(install_unit(layout));
     // A server that waits for the others is still starting for systemd, which would reload it only
     // after that.
-    if (const auto pid = running_server(layout); pid && *pid > 1)
-        if ((!has_new_options && runs_this_program(*pid)) || ::kill(*pid, SIGHUP) == 0) return {};
-    return run_tool({"systemctl", "--no-block", "start", "quorate"});
+    if (const auto pid = running_server(layout); pid && *pid > 1) {
+        if (!has_new_options && runs_this_program(*pid)) return has_new_unit;
+        if (::kill(*pid, SIGHUP) == 0) return true;
+    }
+    QUORATE_TRY(run_tool({"systemctl", "--no-block", "start", "quorate"}));
+    return true;
 }
 
 // 0: none runs.
@@ -203,7 +218,7 @@ Result<servers::StartOutcome> join_in_place_of_service(const ServerArguments& ar
     return not_joined;
 }
 
-Result<void> leave_as_the_last(const machine::Layout& layout, Span timeout) {
+Result<Outcome> leave_as_the_last(const machine::Layout& layout, Span timeout) {
     const auto acceptor = servers::read_acceptor(layout).value_or(std::nullopt);
     if (acceptor && acceptor->accepted && acceptor->accepted->state.servers.size() > 1)
         return bad_input("--end-cluster: the cluster has " +
@@ -212,6 +227,15 @@ Result<void> leave_as_the_last(const machine::Layout& layout, Span timeout) {
     std::cout << "the cluster ends; its data of "
               << render_size(allocated_below(layout.root()).value_or(0)) << " is kept" << std::endl;
     return leave_alone(layout, timeout);
+}
+
+// Another directory than the default ones must show that a server was there, or it may be mistyped.
+bool has_nothing_to_uninstall(const machine::Layout& layout) {
+    if (!installed_dir().empty() || has_server(layout) || !servers_beside(layout).empty() ||
+        present(machine::layout_at(layout.root()).setup()))
+        return false;
+    return layout.root() == normal_path(working_dir) || layout.root() == default_service_dir ||
+           present(servers::former_servers(layout));
 }
 
 Result<void> remove_service() {
@@ -262,7 +286,7 @@ Result<void> await_vote(const machine::Layout& layout, Span timeout, const std::
                           target.command("status") + " and journalctl --unit " + unit);
 }
 
-Result<void> install_server(ServerArguments arguments) {
+Result<Outcome> install_server(ServerArguments arguments) {
     const machine::Layout layout = directory_for_root(arguments.dir);
     QUORATE_TRY(as_input(check_installation(arguments, layout)));
     QUORATE_TRY(as_input(prepare_directories(layout)));
@@ -279,7 +303,7 @@ Result<void> install_server(ServerArguments arguments) {
         !arguments.options.bind.empty() || !arguments.options.advertise.empty();
     const bool needs_restart = names_address && etcd_has_former_addresses(layout);
     const bool has_new_options = needs_restart || options_in(layout) != options_before;
-    QUORATE_TRY(start_service(layout, has_new_options));
+    const bool has_started = QUORATE_TRY(start_service(layout, has_new_options));
     if (needs_restart || (has_new_options && agent_before != 0))
         QUORATE_TRY(await_next_agent(layout, agent_before, arguments.timeout));
     if (needs_restart) QUORATE_TRY(restart_at_new_addresses(layout, arguments.timeout));
@@ -289,28 +313,34 @@ Result<void> install_server(ServerArguments arguments) {
     // No other command prints these options, and the first attempt may have been killed.
     const bool has_founded =
         outcome == servers::StartOutcome::founded || began_with_former_store(arguments, layout);
-    if (!has_founded || !arguments.options.doors.empty()) return {};
-    return print_invitation(layout, {}, QUORATE_TRY(options_for_other_members(arguments)));
+    const Outcome installed = Outcome{has_started || outcome != servers::StartOutcome::was_a_server}
+                                  .with("founded", outcome == servers::StartOutcome::founded)
+                                  .with("joined", outcome == servers::StartOutcome::joined);
+    if (!has_founded || !arguments.options.doors.empty()) return installed;
+    const std::string options = QUORATE_TRY(options_for_other_members(arguments));
+    return installed.with("token", QUORATE_TRY(print_invitation(layout, {}, options)).text);
 }
 
-Result<void> uninstall_server(const machine::Layout& layout, Leaving leaving, Span timeout) {
+Result<Outcome> uninstall_server(const machine::Layout& layout, Leaving leaving, Span timeout) {
     QUORATE_TRY(must_not_be_adopted(layout));
     const bool has_unit = is_installed(layout);
     if (has_unit && !can_be_root())
         return bad_input("server uninstall: needs root; run it with sudo");
     const bool has_left = servers::is_marked_as_removed(layout);
-    if (auto server = must_be_a_server(layout); !server && !has_unit && !has_left) return server;
+    if (!has_unit && !has_left && has_nothing_to_uninstall(layout))
+        return unchanged("no server is installed on this machine");
+    if (!has_unit && !has_left) QUORATE_TRY(must_be_a_server(layout));
+    Outcome left;
     if (has_server(layout) || has_left) {
-        QUORATE_TRY(has_left || leaving == Leaving::alone ? leave_alone(layout, timeout)
-                    : leaving == Leaving::as_the_last     ? leave_as_the_last(layout, timeout)
-                                                          : leave_cluster(layout, timeout));
+        left = QUORATE_TRY(has_left || leaving == Leaving::alone ? leave_alone(layout, timeout)
+                           : leaving == Leaving::as_the_last ? leave_as_the_last(layout, timeout)
+                                                             : leave_cluster(layout, timeout));
     }
-    if (!has_unit) return {};
+    if (!has_unit) return left;
     QUORATE_TRY(remove_service());
     QUORATE_TRY(servers::unmark(layout));
-    std::cout << "the service is removed; the user " << service_user << " and "
-              << layout.root().string() << " are kept" << std::endl;
-    return {};
+    return changed(std::string("the service is removed; the user ") + service_user + " and " +
+                   layout.root().string() + " are kept");
 }
 
 }  // namespace quorate::cli

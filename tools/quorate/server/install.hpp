@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "tools/cli/outcome.hpp"
 #include "tools/quorate/server/start.hpp"
 
 namespace quorate::cli {
@@ -15,8 +16,9 @@ std::string service_dir();
 
 std::string unit_text(const std::filesystem::path& program, const std::filesystem::path& dir);
 
-// Returns when the member of this server votes. May be repeated.
-Result<void> install_server(ServerArguments arguments);
+// Returns when the member of this server votes. May be repeated, and then leaves the settings of
+// the cluster as they are.
+Result<Outcome> install_server(ServerArguments arguments);
 
 enum class Leaving {
     with_the_others,
@@ -24,7 +26,7 @@ enum class Leaving {
     as_the_last,  // refused if the cluster has other servers
 };
 // Also for a server that was not installed: it then only leaves.
-Result<void> uninstall_server(const machine::Layout& layout, Leaving leaving, Span timeout);
+Result<Outcome> uninstall_server(const machine::Layout& layout, Leaving leaving, Span timeout);
 
 // Until the member of this server votes and serves. Prints what it waits for, and how it ends.
 Result<void> await_vote(const machine::Layout& layout, Span timeout, const std::string& unit);

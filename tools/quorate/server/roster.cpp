@@ -15,6 +15,7 @@
 #include "tools/quorate/places/server.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/await.hpp"
+#include "tools/quorate/server/removed_names.hpp"
 
 namespace quorate::cli {
 namespace {
@@ -33,14 +34,16 @@ Result<consensus::ServerView> current_view(const machine::Layout& layout) {
         view ? "this server has not learned the list of servers yet" : text_of(view.error()));
 }
 
-Result<void> no_such_server(const consensus::SharedState& state, const std::string& name) {
+std::unexpected<Failure> no_such_server(const consensus::SharedState& state,
+                                        const std::string& name) {
     std::string known;
     for (const auto& [replica, server] : state.servers)
         known += (known.empty() ? "" : ", ") + server.name;
     return bad_input("there is no server " + name + "; the cluster has " + known);
 }
 
-Result<void> not_changed(const ServerRemote& target, const std::string& subject, Failure failure) {
+std::unexpected<Failure> not_changed(const ServerRemote& target, const std::string& subject,
+                                     Failure failure) {
     failure.where = subject;
     failure.what += failure.kind == FailureKind::unknown ? "; it may still happen, so see "
                                                          : "; nothing was changed. See ";
@@ -49,7 +52,7 @@ Result<void> not_changed(const ServerRemote& target, const std::string& subject,
 }
 
 // The server does that itself if it runs.
-Result<void> await_set_aside(const machine::Layout& layout, Span timeout) {
+Result<Outcome> await_set_aside(const machine::Layout& layout, Span timeout) {
     const auto is_over = [&] {
         return servers::is_marked_as_removed(layout) && !running_server(layout);
     };
@@ -69,13 +72,13 @@ Result<void> await_set_aside(const machine::Layout& layout, Span timeout) {
                     : "The token, the keys and the backup's credentials are erased")
             << "; delete the data before you give the machine away";
     std::cout << std::endl;
-    return {};
+    return changed();
 }
 
 // The state of this server does not list them, so only its memory of them has to go.
-Result<void> give_up_remembered(const machine::Layout& layout,
-                                const servers::RememberedServers& awaited,
-                                const std::vector<std::string>& names) {
+Result<Outcome> give_up_remembered(const machine::Layout& layout,
+                                   const servers::RememberedServers& awaited,
+                                   const std::vector<std::string>& names) {
     if (!std::ranges::is_permutation(names, awaited.names))
         return failure_of(FailureCause::refusal,
                           servers::describe_awaited(awaited) + "; name exactly those");
@@ -84,7 +87,7 @@ Result<void> give_up_remembered(const machine::Layout& layout,
     std::cout << "this server goes on alone with the data of its copy; make sure that the others "
                  "are off, or that no client reaches them"
               << std::endl;
-    return {};
+    return changed();
 }
 
 }  // namespace
@@ -116,11 +119,16 @@ Result<void> list_servers(const machine::Layout& layout, const std::string& form
     return {};
 }
 
-Result<void> remove_server(const machine::Layout& layout, const std::string& name, Span timeout) {
-    if (layout.is_of_up()) return must_be_a_server(layout);
+Result<Outcome> remove_server(const machine::Layout& layout, const std::string& name,
+                              Span timeout) {
+    if (layout.is_of_up()) QUORATE_TRY(must_be_a_server(layout));
     const auto view = QUORATE_TRY(current_view(layout));
     const auto server = server_named(*view.state, name);
+    if (!server && is_removed_name(*view.state, name))
+        return unchanged("server " + name + " is removed already");
     if (!server) return no_such_server(*view.state, name);
+    if (view.is_confirmed && view.state->servers.size() > 1)
+        note_removed_name(layout, *view.state, name);
     ServerRemote target(layout);
     const auto reply =
         servers::ask_change(layout, consensus::RemoveServer{server->id}, roster_deadline);
@@ -163,33 +171,37 @@ Result<void> remove_server(const machine::Layout& layout, const std::string& nam
               << "\nIt erases the cluster's secrets as soon as it reaches another server. If it "
                  "stays off, or others may have copied its files, run "
               << target.command("lock-out", " --secrets") << std::endl;
-    return {};
+    return changed();
 }
 
-Result<void> cancel_removals(const machine::Layout& layout) {
-    if (layout.is_of_up()) return must_be_a_server(layout);
-    QUORATE_TRY(current_view(layout));
+Result<Outcome> cancel_removals(const machine::Layout& layout) {
+    if (layout.is_of_up()) QUORATE_TRY(must_be_a_server(layout));
+    const auto before = QUORATE_TRY(current_view(layout));
     const auto after = servers::make_change(layout, consensus::CancelRemovals{}, roster_deadline);
     if (!after) return not_changed(ServerRemote(layout), "--cancel", after.error());
-    std::cout << "these servers stay: "
-              << servers::names_of_servers(*after, after->desired.ordinals(), ", ") << std::endl;
-    return {};
+    return Outcome{after->desired != before.state->desired,
+                   "these servers stay: " +
+                       servers::names_of_servers(*after, after->desired.ordinals(), ", ")};
 }
 
-Result<void> leave_cluster(const machine::Layout& layout, Span timeout) {
+Result<Outcome> leave_cluster(const machine::Layout& layout, Span timeout) {
+    if (servers::is_marked_as_removed(layout)) return leave_alone(layout, timeout);
     QUORATE_TRY(must_have_joined(layout));
     const auto server = QUORATE_TRY(as_input(servers::read_local_server(layout)));
     return remove_server(layout, server.options.name, timeout);
 }
 
-Result<void> leave_alone(const machine::Layout& layout, Span timeout) {
-    if (auto server = must_be_a_server(layout); !server && !servers::is_marked_as_removed(layout))
-        return server;
+Result<Outcome> leave_alone(const machine::Layout& layout, Span timeout) {
+    const bool is_marked = servers::is_marked_as_removed(layout);
+    if (!is_marked) QUORATE_TRY(must_be_a_server(layout));
+    const bool had_left = is_marked && !has_server(layout);
     QUORATE_TRY(servers::mark_as_removed(layout));
-    return await_set_aside(layout, timeout);
+    QUORATE_TRY(await_set_aside(layout, timeout));
+    return Outcome{!had_left};
 }
 
-Result<void> give_up_servers(const machine::Layout& layout, const std::vector<std::string>& names) {
+Result<Outcome> give_up_servers(const machine::Layout& layout,
+                                const std::vector<std::string>& names) {
     // `status` advises this command as soon as directories are gone.
     Polling(roster_deadline, roster_pause).until([&] {
         const auto now = servers::ask_view(layout);
@@ -229,7 +241,7 @@ Result<void> give_up_servers(const machine::Layout& layout, const std::vector<st
               << lost << "; make sure that those are off, or that no client reaches them\n"
               << "etcd's data is unchanged. If etcd has no quorum, continue with: "
               << target.command("recover plan") << std::endl;
-    return {};
+    return Outcome{!is_repeated};
 }
 
 }  // namespace quorate::cli

@@ -149,10 +149,10 @@ Result<StartOutcome> found_or_join(ServerArguments arguments, Span patience) {
         machine::backup_after_restore(arguments.from.place, arguments.from.private_key)};
     const StartOutcome outcome = QUORATE_TRY(become_server(layout, start, print_now));
     if (outcome != StartOutcome::was_a_server) QUORATE_TRY(settle_former_store(arguments, layout));
-    if (outcome == StartOutcome::was_a_server && (arguments.founds || !arguments.settings.empty()))
-        print_now(
-            "this machine is a server already, so it founds nothing, and takes its settings "
-            "from its cluster");
+    if (outcome != StartOutcome::founded && !arguments.from.place.empty())
+        print_now("the cluster exists already, so this machine has not read " +
+                  arguments.from.place +
+                  "; to replace the cluster's data, see quorate restore plan");
     return outcome;
 }
 
@@ -302,7 +302,7 @@ void add_start_options(const Verb& verb, ServerArguments& arguments) {
                     "else etcd from PATH");
     verb.add_option("--set", arguments.settings,
                     "a setting of the cluster as KEY=VALUE; repeatable; a server that joins "
-                    "inherits them")
+                    "inherits them; a repeated install changes them")
         .one_value_each_time();
     verb.add_option("--datastore-endpoint", arguments.datastore,
                     "the stopped store that the cluster replaces: kine's sqlite://PATH, or the "
@@ -315,7 +315,7 @@ void add_start_options(const Verb& verb, ServerArguments& arguments) {
     verb.add_option("--from", arguments.from.place,
                     "found the cluster with the data of this snapshot store or snapshot file")
         .needs("--cluster-init")
-        .excludes({"--server", "--datastore-endpoint"});
+        .excludes({"--datastore-endpoint"});
     verb.add_option("--snapshot", arguments.from.name, "snapshot in the store; default: the newest")
         .needs("--from");
     add_accept_loss(verb, arguments.from.accepted_losses).needs("--from");
@@ -348,6 +348,10 @@ Result<void> serve(ServerArguments arguments) {
         as_input(arguments.adopted ? check_is_adopted(layout) : check_start(layout, hosts_file)));
 
     const auto outcome = QUORATE_TRY(start_server(arguments));
+    if (outcome == StartOutcome::was_a_server && (arguments.founds || !arguments.settings.empty()))
+        print_now(
+            "this machine is a server already, so it founds nothing, and takes its settings "
+            "from its cluster");
     if (outcome == StartOutcome::founded) {
         print_now("founded the cluster " + cluster_name(layout));
         if (arguments.options.doors.empty())
@@ -374,8 +378,8 @@ Result<servers::Token> join_token_of(const machine::Layout& layout, const Invita
         {unused_token_end(layout, invitation.valid_for), invitation.machines, server.self.replica});
 }
 
-Result<void> print_invitation(const machine::Layout& layout, const Invitation& invitation,
-                              const std::string& options) {
+Result<servers::Token> print_invitation(const machine::Layout& layout, const Invitation& invitation,
+                                        const std::string& options) {
     const servers::LocalServer server = QUORATE_TRY(servers::read_local_server(layout));
     const servers::Token token = QUORATE_TRY(join_token_of(layout, invitation));
     const std::string limit = "The token admits " + std::to_string(invitation.machines) +
@@ -390,7 +394,7 @@ Result<void> print_invitation(const machine::Layout& layout, const Invitation& i
                 << limit
                 << "To adopt another member, add this to quorate adopt apply on its machine before "
                 << utc_text(token.ends) << ":\n  --token " << token.text << std::endl;
-            return {};
+            return token;
         }
         const auto etcd = QUORATE_TRY(agent::read_owners_etcd(layout));
         std::vector<std::string> words;
@@ -411,14 +415,14 @@ Result<void> print_invitation(const machine::Layout& layout, const Invitation& i
         for (const std::string& word : words)
             std::cout << " " << as_word(word);
         std::cout << std::endl;
-        return {};
+        return token;
     }
     std::cout << limit << "To add a server, run this on it before " << utc_text(token.ends)
               << ":\n  "
               << (is_installed(layout) ? "sudo quorate server install" : "quorate server")
               << " --server " << door << " --token " << token.text << etcd_option_of(layout, server)
               << options << std::endl;
-    return {};
+    return token;
 }
 
 std::filesystem::path installed_program() {

@@ -53,9 +53,9 @@ struct Invitation {
 // Each call gives another token.
 Result<servers::Token> join_token_of(const machine::Layout& layout, const Invitation& invitation);
 // Prints the command with which another machine joins through this server until the token expires.
-// `options`: further ones for that command, each after a space.
-Result<void> print_invitation(const machine::Layout& layout, const Invitation& invitation,
-                              const std::string& options = "");
+// `options`: further ones for that command, each after a space. Returns the token.
+Result<servers::Token> print_invitation(const machine::Layout& layout, const Invitation& invitation,
+                                        const std::string& options = "");
 
 // The path under which this program is installed; a newer one may be there later.
 std::filesystem::path installed_program();

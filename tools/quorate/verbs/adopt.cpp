@@ -15,6 +15,7 @@
 #include "adapters/machine/file_lock.hpp"
 #include "adapters/server/adopting.hpp"
 #include "tools/cli/duration.hpp"
+#include "tools/cli/outcome.hpp"
 #include "tools/quorate/adopt/member_adoption.hpp"
 #include "tools/quorate/adopt/new_member.hpp"
 #include "tools/quorate/etcd_access.hpp"
@@ -108,7 +109,8 @@ bool is_first_of_several(const AdoptArguments& arguments, const AdoptionRequest&
            is_adopting(accepted->state.record);
 }
 
-Result<void> print_command_for_others(const AdoptArguments& arguments) {
+// Returns the token.
+Result<std::string> print_command_for_others(const AdoptArguments& arguments) {
     const machine::Layout layout = directory_for_root(arguments.dir);
     const auto accepted = servers::accepted_proposal(layout);
     std::uint32_t others = 0;
@@ -119,7 +121,7 @@ Result<void> print_command_for_others(const AdoptArguments& arguments) {
     std::cout << "Within an hour, run this on the machine of each other member:\n  "
               << apply_command(arguments, arguments.token) << " --token " << token.text
               << std::endl;
-    return {};
+    return token.text;
 }
 
 Result<AdoptionRequest> request_to_apply(const AdoptArguments& arguments, const EtcdUnit& unit) {
@@ -138,14 +140,16 @@ Result<AdoptionRequest> request_to_apply(const AdoptArguments& arguments, const 
                    "--approve");
 }
 
-Result<AdoptionRequest> request_to_undo(const AdoptArguments& arguments, const EtcdUnit& unit) {
-    if (!unit.has_drop_in() && !present(kubeadm::kept_directory) &&
-        !present(directory_for_root(arguments.dir).adopted_members()))
-        return refused(
-            "is not adopted, so there is nothing to undo; if quorate server list has it on another "
-            "machine, repeat the quorate adopt apply that was interrupted, and undo that",
-            unit.name());
-    return AdoptionRequest{.goal = Manager::owner, .is_forced = arguments.is_forced};
+bool has_nothing_to_undo(const AdoptArguments& arguments, const EtcdUnit& unit) {
+    return !unit.has_drop_in() && !present(kubeadm::kept_directory) &&
+           !present(directory_for_root(arguments.dir).adopted_members());
+}
+
+// Whether the unit runs a server already, so that nothing is restarted.
+bool runs_adopted_member(const AdoptArguments& arguments, const EtcdUnit& unit) {
+    const auto state = unit.state();
+    return state && state->configured == Manager::quorate && state->running == Manager::quorate &&
+           has_server(directory_for_root(arguments.dir));
 }
 
 Result<machine::FileLock> lock_for_change(const EtcdUnit& unit) {
@@ -158,20 +162,26 @@ Result<machine::FileLock> lock_for_change(const EtcdUnit& unit) {
     return std::move(*lock);
 }
 
-Result<void> hand_over_verb(const AdoptArguments& arguments, Manager goal) {
+Result<Outcome> hand_over_verb(const AdoptArguments& arguments, Manager goal) {
     const auto unit = QUORATE_TRY(unit_of(arguments, goal == Manager::quorate ? "apply" : "undo"));
     const auto lock = QUORATE_TRY(lock_for_change(unit));
-    auto request = QUORATE_TRY(with_cause(
-        FailureCause::refusal, goal == Manager::quorate ? request_to_apply(arguments, unit)
-                                                        : request_to_undo(arguments, unit)));
+    if (goal == Manager::owner && has_nothing_to_undo(arguments, unit))
+        return unchanged(
+            unit.name() +
+            " is not adopted, so there is nothing to undo; if quorate server list has it on "
+            "another "
+            "machine, repeat the quorate adopt apply that was interrupted, and undo that");
+    const Outcome outcome{goal == Manager::owner || !runs_adopted_member(arguments, unit)};
+    AdoptionRequest request{.goal = Manager::owner, .is_forced = arguments.is_forced};
+    if (goal == Manager::quorate)
+        request = QUORATE_TRY(with_cause(FailureCause::refusal, request_to_apply(arguments, unit)));
     request.timeout = arguments.timeout;
     QUORATE_TRY(hand_over_member(unit, directory_for_root(arguments.dir), request));
-    return goal == Manager::quorate && is_first_of_several(arguments, request)
-               ? print_command_for_others(arguments)
-               : Result<void>();
+    if (goal == Manager::owner || !is_first_of_several(arguments, request)) return outcome;
+    return outcome.with("token", QUORATE_TRY(print_command_for_others(arguments)));
 }
 
-Result<void> add_member_verb(const AdoptArguments& arguments) {
+Result<Outcome> add_member_verb(const AdoptArguments& arguments) {
     if (arguments.unit.empty() && arguments.etcd.empty())
         return bad_input("adopt add: needs --unit, such as etcd");
     if (!arguments.founds && arguments.doors.empty())
@@ -188,8 +198,10 @@ Result<void> add_member_verb(const AdoptArguments& arguments) {
     server.timeout = arguments.timeout;
     server.port_base = arguments.port_base;
     server.options.etcd = arguments.etcd;
-    return (arguments.etcd.empty() ? add_member : add_kubeadm_node)(
-        unit, with_absolute_paths(arguments.access), std::move(server), arguments.timeout);
+    const Outcome outcome{!runs_adopted_member(arguments, unit)};
+    QUORATE_TRY((arguments.etcd.empty() ? add_member : add_kubeadm_node)(
+        unit, with_absolute_paths(arguments.access), std::move(server), arguments.timeout));
+    return outcome;
 }
 
 Result<void> run_verb(const AdoptArguments& arguments) {
@@ -286,9 +298,9 @@ void add_adopt(const Verb& program) {
                   "wait for no other member or agent, even if writes then fail for a while");
     run.add_option("command", arguments->command, "etcd and its flags, after --").required();
     plan.runs([arguments] { return plan_verb(*arguments); });
-    apply.runs([arguments] { return hand_over_verb(*arguments, Manager::quorate); });
-    undo.runs([arguments] { return hand_over_verb(*arguments, Manager::owner); });
-    add.runs([arguments] { return add_member_verb(*arguments); });
+    runs_change(apply, [arguments] { return hand_over_verb(*arguments, Manager::quorate); });
+    runs_change(undo, [arguments] { return hand_over_verb(*arguments, Manager::owner); });
+    runs_change(add, [arguments] { return add_member_verb(*arguments); });
     run.runs([arguments] { return run_verb(*arguments); });
 }
 

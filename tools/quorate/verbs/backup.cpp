@@ -11,6 +11,7 @@
 #include "adapters/base/scratch.hpp"
 #include "adapters/json/field.hpp"
 #include "adapters/server/setup/backup_setup.hpp"
+#include "tools/cli/outcome.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/encryption.hpp"
 #include "tools/quorate/home.hpp"
@@ -156,7 +157,7 @@ Result<void> check_folder_is_shared(const machine::Layout& layout, const std::st
     return {};
 }
 
-Result<void> change_backup(const BackupArguments& arguments, machine::BackupChange change) {
+Result<Outcome> change_backup(const BackupArguments& arguments, machine::BackupChange change) {
     if (arguments.is_second) change.slot = agent::BackupSlot::second;
     const machine::Layout layout = home_at(arguments.dir);
     QUORATE_TRY(as_input(check_backup_home(layout, change)));
@@ -168,12 +169,14 @@ Result<void> change_backup(const BackupArguments& arguments, machine::BackupChan
         QUORATE_TRY(as_input(check_not_empty_beside(layout, *plan)));
     const std::string& store = plan->settings.store;
     const std::string folder = without_file_scheme(store);
-    if (auto open = check_service_can_write(layout, folder); !open && plan->settings.enabled)
-        return open;
+    if (plan->settings.enabled) QUORATE_TRY(check_service_can_write(layout, folder));
     if (!layout.is_of_up() && plan->begins && folder.starts_with('/'))
         QUORATE_TRY(check_folder_is_shared(layout, folder));
+    bool is_new = false;
     QUORATE_TRY(ServerRemote(layout).change_config([&](machine::SharedConfig& config, const auto&) {
+        const machine::SharedConfig before = config;
         save_backup(config, *plan);
+        is_new |= config != before;
         return Result<void>();
     }));
     std::cout << render(*plan, layout) << std::flush;
@@ -188,7 +191,7 @@ Result<void> change_backup(const BackupArguments& arguments, machine::BackupChan
                   << " stays; to go on with the same settings: "
                   << machine::backup_command("enable", change.slot) << in_dir(layout) << "\n";
     std::cout << std::flush;
-    return {};
+    return Outcome{is_new}.with("enabled", plan->settings.enabled).with("store", store);
 }
 
 }  // namespace
@@ -231,7 +234,7 @@ Verb add_backup(const Verb& program) {
         .excludes({"--with-identity"});
     enable.add_flag("--begin-empty", arguments->begins_empty,
                     "back up an empty cluster although the store has another cluster's data");
-    enable.runs([arguments] {
+    runs_change(enable, [arguments] {
         arguments->change.enabled = true;
         arguments->change.how_to_encrypt = how_to_repeat_encrypted();
         if (arguments->continuous || arguments->snapshots_only)
@@ -244,7 +247,7 @@ Verb add_backup(const Verb& program) {
         verb.add_verb("disable", "turns the backup off; its settings and snapshots are kept");
     disable.add_option("--dir", arguments->dir, "directory of the cluster").show_default();
     disable.add_flag("--second", arguments->is_second, "turn off the backup to the second store");
-    disable.runs([arguments] { return change_backup(*arguments, {.enabled = false}); });
+    runs_change(disable, [arguments] { return change_backup(*arguments, {.enabled = false}); });
     add_backup_follow(verb);
     add_backup_reach(verb);
     add_internal_backup_verbs(verb);

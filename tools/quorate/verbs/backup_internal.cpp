@@ -19,6 +19,7 @@
 #include "adapters/process/init.hpp"
 #include "adapters/seed/restore_source.hpp"
 #include "core/rules/backup/queue.hpp"
+#include "tools/cli/outcome.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/places/pod.hpp"
@@ -158,8 +159,9 @@ void add_internal_backup_verbs(const Verb& backup) {
     accept.add_option("store", arguments->store, "a store that this process can reach").required();
     accept.add_option("snapshot", arguments->snapshot, "that the lost history ends with")
         .required();
-    accept.runs(
-        [arguments] { return accept_loss_of_snapshot(arguments->store, arguments->snapshot); });
+    runs_change(accept, [arguments] {
+        return as_change(accept_loss_of_snapshot(arguments->store, arguments->snapshot));
+    });
     const Verb send = backup.add_verb(
         "send", "sends the queue of a replica that no longer runs the backup; used by agents");
     send.add_option("store", arguments->store, "a store that this process can reach").required();

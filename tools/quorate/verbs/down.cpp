@@ -6,6 +6,7 @@
 #include "adapters/server/directory.hpp"
 #include "adapters/server/setup/setup.hpp"
 #include "core/findings.hpp"
+#include "tools/cli/outcome.hpp"
 #include "tools/cli/replica_names.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/remote/agents.hpp"
@@ -61,7 +62,7 @@ Result<bool> stop_holder(const std::filesystem::path& lock, const machine::Layou
                           (layout.is_of_up() ? layout.up_log().string() : "its log"));
 }
 
-Result<void> down(const std::string& dir) {
+Result<Outcome> down(const std::string& dir) {
     const machine::Layout layout = home_at(dir);
     QUORATE_TRY(must_not_be_in_a_pod(layout, "use kubectl scale statefulset --replicas 0"));
     name_servers(layout);
@@ -79,7 +80,7 @@ Result<void> down(const std::string& dir) {
     if (is_installed(layout))
         std::cout << "this server starts again at the next boot, or with " << start_command(layout)
                   << std::endl;
-    return {};
+    return Outcome{something_ran};
 }
 
 }  // namespace
@@ -88,7 +89,7 @@ void add_down(const Verb& program) {
     auto dir = std::make_shared<std::string>(default_dir());
     const Verb verb = program.add_verb("down", "stops all replicas and keeps their data");
     verb.add_option("--dir", *dir, "directory of the cluster").show_default();
-    verb.runs([dir] { return down(*dir); });
+    runs_change(verb, [dir] { return down(*dir); });
 }
 
 }  // namespace quorate::cli

@@ -9,6 +9,7 @@
 
 #include "adapters/backup/endpoints.hpp"
 #include "adapters/base/scratch.hpp"
+#include "adapters/base/wording.hpp"
 #include "adapters/json/text.hpp"
 #include "adapters/migration/client_switch.hpp"
 #include "adapters/migration/etcd_source.hpp"
@@ -20,6 +21,7 @@
 #include "core/rules/migration_mark.hpp"
 #include "core/rules/shared_migration.hpp"
 #include "tools/cli/duration.hpp"
+#include "tools/cli/outcome.hpp"
 #include "tools/cli/umask.hpp"
 #include "tools/quorate/accept_loss.hpp"
 #include "tools/quorate/home.hpp"
@@ -68,7 +70,7 @@ class MigrationCommand {
   public:
     explicit MigrationCommand(const MigrateArguments& arguments) : arguments_(arguments) {}
 
-    Result<void> apply() {
+    Result<Outcome> apply() {
         if (!arguments_.then_shell) return std::unexpected(arguments_.then_shell.error());
         if (!arguments_.then.empty())
             QUORATE_TRY(must_not_be_in_a_pod(layout_, "switch the clients after this command"));
@@ -78,7 +80,7 @@ class MigrationCommand {
         if (const auto other = others_migration(layout_);
             other &&
             (other->claim.phase != MigrationPhase::done || other->claim.token == arguments_.token))
-            return finish_for_lost_keeper(*other);
+            return as_change(finish_for_lost_keeper(*other));
         const auto state = QUORATE_TRY(as_input(planned()));
         if (is_taken_over(state) || state.token != arguments_.token)
             return failure_of(FailureCause::refusal,
@@ -103,16 +105,17 @@ class MigrationCommand {
         const bool joins = running && arguments_.named.source.accepted_losses.empty() &&
                            (!attendance_ || !running->then.empty());
         QUORATE_TRY(joins ? watch(running->id) : ask_and_watch(false));
-        if (!attendance_ || has_switched_) return {};
+        if (!attendance_ || has_switched_) return changed();
         // An earlier command has begun the switch, and was killed. The phase has changed since
         // `state` was read, and the other servers must not be given the former one.
         return switch_when_done(QUORATE_TRY(planned()));
     }
 
-    Result<void> abort() {
+    Result<Outcome> abort() {
         QUORATE_TRY(must_own(layout_));
         QUORATE_TRY(must_be_home(layout_));
-        if (const auto other = others_migration(layout_)) return abort_for_lost_keeper(*other);
+        if (const auto other = others_migration(layout_))
+            return as_change(abort_for_lost_keeper(*other));
         const auto state = QUORATE_TRY(as_input(planned()));
         if (state.phase == MigrationPhase::done && lacks_credentials(layout_, state))
             return failure_of(
@@ -121,14 +124,15 @@ class MigrationCommand {
                 "again without the writes made since the switch, run with the options "
                 "of your plan: " +
                     migrate_command(layout_, "abort", " " + as_word(state.source.place)));
-        return ask_and_watch(true);
+        QUORATE_TRY(ask_and_watch(true));
+        return Outcome{state.phase != MigrationPhase::aborted};
     }
 
-    Result<void> finish() {
+    Result<Outcome> finish() {
         QUORATE_TRY(must_own(layout_));
         QUORATE_TRY(must_be_home(layout_));
         if (const auto other = others_migration(layout_))
-            return kept_elsewhere(layout_, *other, "finish");
+            return as_change(kept_elsewhere(layout_, *other, "finish"));
         QUORATE_TRY(as_input(planned()));
         const auto unfinished = [&] {
             return failure_of(FailureCause::refusal, "this migration is not complete; see " +
@@ -142,11 +146,12 @@ class MigrationCommand {
             return failure_of(FailureCause::refusal, "the plan id does not match; run " +
                                                          command_to_finish(layout_, state));
         const bool had_credentials = present(files_.credentials());
+        const bool was_watched = !present(files_.unwatched());
         QUORATE_TRY(end_watch(layout_, state));
         std::cout << state.source.place << " is no longer watched"
                   << (had_credentials ? ", and pod 0 has deleted its credentials" : "")
                   << std::endl;
-        return {};
+        return Outcome{was_watched || had_credentials};
     }
 
   private:
@@ -340,23 +345,25 @@ class MigrationCommand {
     }
 
     // Only the control plane is left to start, unless the source has been put back into use.
-    Result<void> switch_when_done(const migration::MigrationState& state) {
+    Result<Outcome> switch_when_done(const migration::MigrationState& state) {
         QUORATE_TRY(check_source_stays_closed(state));
         if (!attendance_) {
-            if (!clients_.is_unfinished() || clients_.is_running())
-                return failure_of(FailureCause::refusal, "this migration is already complete");
+            if (clients_.is_running())
+                return failure_of(FailureCause::refusal,
+                                  "the data is migrated, and the --then of an earlier command "
+                                  "still runs; wait for it");
+            if (!clients_.is_unfinished()) return unchanged("this migration is already complete");
             QUORATE_TRY(clients_.finish_by_hand());
             share_switch(state);
-            std::cout << "the migration is complete" << std::endl;
-            return {};
+            return changed("the migration is complete");
         }
         QUORATE_TRY(clients_.offer());
         const auto taken = take_offer();
         share_switch(state);
-        if (!taken) return fail_with_source_closed();
+        if (!taken) return as_change(fail_with_source_closed());
         if (!*taken)
             return failure_of(FailureCause::other, "--then could not be started; try again");
-        return check_source_stays_closed(state);
+        return as_change(check_source_stays_closed(state));
     }
 
     // The restart in --then may be what opens it: k3s disarms all alarms. It may have taken writes
@@ -465,15 +472,17 @@ bool was_migrated_here(const machine::Layout& layout, const migration::Migration
 }
 
 // An old store whose new cluster is gone. If that cluster does serve, it is closed first.
-Result<void> reopen(const MigrateArguments& arguments) {
+Result<Outcome> reopen(const MigrateArguments& arguments) {
     // Its keeper would not notice, and might switch the clients all the same.
     const machine::Layout layout = home_at(arguments.dir);
     if (const auto other = others_migration(layout);
         other && other->is_current && other->claim.runs &&
         other->keeper == OthersMigration::Keeper::answers)
-        return kept_elsewhere(layout, *other, "abort");
+        return as_change(kept_elsewhere(layout, *other, "abort"));
     const std::string& place = arguments.named.source.place;
     bool may_be_open = was_migrated_here(layout, arguments.named.source);
+    // Counts as changed unless the store is seen to be open before anything is done.
+    bool has_changed = may_be_open;
     const auto close_new_cluster = [&]() -> Result<void> {
         if (!std::exchange(may_be_open, false)) return {};
         const auto leader = local_remote(layout)->member(MemberChoice::leader);
@@ -493,6 +502,7 @@ Result<void> reopen(const MigrateArguments& arguments) {
         QUORATE_TRY(as_input(check_root_may_write(place)));
         QUORATE_TRY(close_new_cluster());
         QUORATE_TRY(store.reopen());
+        has_changed = true;
     }
     std::error_code error;
     const Scratch scratch(scratch_path(std::filesystem::temp_directory_path(error), "migration"));
@@ -501,9 +511,9 @@ Result<void> reopen(const MigrateArguments& arguments) {
         QUORATE_TRY(as_input(given_source(arguments.named, layout, secrets.path())));
     auto source = QUORATE_TRY(as_input(open_source(given.source, scratch.path())));
     QUORATE_TRY(close_new_cluster());
+    has_changed |= source->is_closed().value_or(true);
     QUORATE_TRY(source->reopen());
-    std::cout << source->name() << " accepts writes as before" << std::endl;
-    return {};
+    return Outcome{has_changed, source->name() + " accepts writes as before"};
 }
 
 }  // namespace
@@ -534,7 +544,7 @@ void add_migrate(const Verb& program) {
     add_accept_loss(applied, arguments->named.source.accepted_losses);
     applied.add_option("--timeout", arguments->timeout, "how long to wait for each step")
         .show_default();
-    applied.runs([arguments] { return MigrationCommand(*arguments).apply(); });
+    runs_change(applied, [arguments] { return MigrationCommand(*arguments).apply(); });
 
     const Verb shown = add("status", "prints the progress of the migration");
     add_output(shown, arguments->output);
@@ -550,7 +560,7 @@ void add_migrate(const Verb& program) {
     add_source(aborted, arguments->named);
     aborted.add_option("--timeout", arguments->timeout, "how long to wait for each step")
         .show_default();
-    aborted.runs([arguments] {
+    runs_change(aborted, [arguments] {
         if (!arguments->named.source.place.empty()) return reopen(*arguments);
         return MigrationCommand(*arguments).abort();
     });
@@ -558,7 +568,7 @@ void add_migrate(const Verb& program) {
     const Verb finished =
         add("finish", "says that the old store is gone, which is then no longer watched");
     finished.add_option("--approve", arguments->token, "id of the plan").required();
-    finished.runs([arguments] { return MigrationCommand(*arguments).finish(); });
+    runs_change(finished, [arguments] { return MigrationCommand(*arguments).finish(); });
 
     add("run", "carries out what apply or abort has asked for; used by up and server")
         .runs([arguments]() -> Result<void> {

@@ -12,6 +12,7 @@
 #include "adapters/revisions/import/kine.hpp"
 #include "adapters/revisions/import/kine_writer.hpp"
 #include "core/rules/migration_mark.hpp"
+#include "tools/cli/outcome.hpp"
 #include "tools/quorate/accept_loss.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/migration/report.hpp"
@@ -136,7 +137,7 @@ void add_migrate_back(const Verb& migrate) {
         .one_of({"sqlite", "snapshot"})
         .show_default();
     add_accept_loss(verb, arguments->accepted_losses);
-    verb.runs([arguments] { return back(*arguments); });
+    runs_change(verb, [arguments] { return as_change(back(*arguments)); });
 }
 
 }  // namespace quorate::cli

@@ -3,6 +3,7 @@
 
 #include <iostream>
 
+#include "tools/cli/outcome.hpp"
 #include "tools/quorate/migration/report.hpp"
 #include "tools/quorate/remote/target.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
@@ -10,7 +11,7 @@
 namespace quorate::cli {
 namespace {
 
-Result<void> abort_operation(const TargetArguments& arguments) {
+Result<Outcome> abort_operation(const TargetArguments& arguments) {
     auto target = QUORATE_TRY(find_remote(arguments, Needs::agents));
     const auto running = QUORATE_TRY(last_operation(*target));
     if (!running || has_ended(*running)) {
@@ -18,13 +19,12 @@ Result<void> abort_operation(const TargetArguments& arguments) {
             return failure_of(FailureCause::refusal,
                               "a migration is unfinished; to cancel it: " + other->go_back +
                                   (other->server.empty() ? "" : ", on server " + other->server));
-        std::cout << "no operation is running; nothing was changed" << std::endl;
-        return {};
+        return unchanged("no operation is running");
     }
     const Operation& operation = *running;
     if (auto cancelled = cancel_operation(*target, operation.id); !cancelled) {
         cancelled.error().where = operation.title + ": not cancelled";
-        return cancelled;
+        return std::unexpected(cancelled.error());
     }
     const auto now = last_operation(*target);
     if (now && *now && (*now)->id == operation.id && (*now)->stage == OperationStage::done)
@@ -32,7 +32,7 @@ Result<void> abort_operation(const TargetArguments& arguments) {
                           operation.title + ": not cancelled: it was done first");
     std::cout << operation.title << ": cancelled; " << state_after_withdrawal(operation)
               << "\nto wait for the cluster: " << target->command("wait") << std::endl;
-    return {};
+    return Outcome{operation.stage != OperationStage::reverting};
 }
 
 }  // namespace
@@ -41,7 +41,7 @@ void add_abort(const Verb& program, NewLocator new_locator) {
     auto arguments = std::make_shared<TargetArguments>(new_locator);
     const Verb verb = program.add_verb("abort", "cancels the running restore or rolling restart");
     arguments->locator->add_options(verb);
-    verb.runs([arguments] { return abort_operation(*arguments); });
+    runs_change(verb, [arguments] { return abort_operation(*arguments); });
 }
 
 }  // namespace quorate::cli

@@ -11,12 +11,14 @@
 #include "adapters/status/status_json.hpp"
 #include "core/rules/quorum.hpp"
 #include "tools/cli/duration.hpp"
+#include "tools/cli/outcome.hpp"
 #include "tools/cli/replica_names.hpp"
 #include "tools/quorate/print/kubectl_words.hpp"
 #include "tools/quorate/print/status_text.hpp"
 #include "tools/quorate/remote/agents.hpp"
 #include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/remote/target.hpp"
+#include "tools/quorate/restore/apply.hpp"
 #include "tools/quorate/restore/rebuild_loss.hpp"
 #include "tools/quorate/salvage.hpp"
 #include "tools/quorate/salvage_plan.hpp"
@@ -84,7 +86,8 @@ std::vector<PlanReply> await_plans(Remote& target, Span timeout) {
 
 // A refusal says more than a missing answer.
 template <class Answer>
-Result<void> no_agent_did(const Remote& target, const std::vector<Reply<Answer>>& replies) {
+std::unexpected<Failure> no_agent_did(const Remote& target,
+                                      const std::vector<Reply<Answer>>& replies) {
     std::string cause;
     for (const auto& [replica, answer] : replies) {
         if (answer) continue;
@@ -223,9 +226,14 @@ Result<void> plan(const RecoverArguments& arguments) {
 
 // Sends the approval to all agents: any of them may be the one that rebuilds, and it happens only
 // once.
-Result<void> apply(const RecoverArguments& arguments) {
-    if (is_salvage_token(arguments.token)) return apply_salvage(arguments);
+Result<Outcome> apply(const RecoverArguments& arguments) {
     const auto target = QUORATE_TRY(find_remote(arguments, Needs::agents));
+    if (is_salvage_token(arguments.token)) {
+        if (was_carried_out(*target, arguments.token))
+            return unchanged("this plan was carried out already");
+        QUORATE_TRY(apply_salvage(arguments));
+        return changed();
+    }
     const auto replies = ask_each(*target, target->replicas(), questions::Approve{arguments.token});
     if (!any_answered(replies)) return no_agent_did(*target, replies);
     std::cout << "approved; " << target->command("wait") << " waits for the rebuild to finish"
@@ -239,7 +247,7 @@ Result<void> apply(const RecoverArguments& arguments) {
         const auto status = target->status();
         return status && !(status->parked && status->parked->cause == ParkedBy::quorum);
     });
-    return {};
+    return changed();
 }
 
 }  // namespace
@@ -269,7 +277,7 @@ void add_recover(const Verb& program, NewLocator new_locator) {
         .add_option("--timeout", arguments->timeout,
                     "how long to watch; the agents go on after that")
         .show_default();
-    applied.runs([arguments] { return apply(*arguments); });
+    runs_change(applied, [arguments] { return apply(*arguments); });
 }
 
 }  // namespace quorate::cli

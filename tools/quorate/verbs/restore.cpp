@@ -10,6 +10,7 @@
 #include "adapters/base/scratch.hpp"
 #include "adapters/revisions/kube_object.hpp"
 #include "tools/cli/duration.hpp"
+#include "tools/cli/outcome.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/accept_loss.hpp"
 #include "tools/quorate/history/value_text.hpp"
@@ -28,6 +29,9 @@ namespace {
 
 constexpr const char* source_help =
     "snapshot store or snapshot file; default: the cluster's remote backup, or else its local one";
+
+constexpr const char* restored_already =
+    "this plan was carried out already; to restore again, make a new plan";
 
 struct RestoreArguments : TargetArguments {
     using TargetArguments::TargetArguments;
@@ -58,9 +62,9 @@ Result<void> check_are_planned_files(const Source& given, const Source& planned)
 // One run of `plan` or `apply`.
 class RestoreCommand {
   public:
-    using Action = Result<void> (RestoreCommand::*)();
+    using Action = Result<Outcome> (RestoreCommand::*)();
 
-    static Result<void> run(RestoreArguments arguments, Action action) {
+    static Result<Outcome> run(RestoreArguments arguments, Action action) {
         arguments.source.moment = QUORATE_TRY(moment_of(arguments.moment));
         QUORATE_TRY(as_input(check_partial_restore_options(arguments.partial)));
         std::optional<LastWords> words;
@@ -83,16 +87,19 @@ class RestoreCommand {
         return (command.*action)();
     }
 
-    Result<void> plan() {
+    Result<Outcome> plan() {
         Source named = arguments_.source;
         if (named.place.empty()) named.place = QUORATE_TRY(store_for_plan());
         const auto source = QUORATE_TRY(from_cluster(restores_.reach(named)));
         const auto member = target_.member(MemberChoice::any);
-        if (!arguments_.partial.selection) return plan_whole(source, member);
-        return member ? plan_keys(source, *member) : from_cluster(member.error());
+        if (arguments_.partial.selection && !member) return from_cluster(member.error());
+        QUORATE_TRY(arguments_.partial.selection ? plan_keys(source, *member)
+                                                 : plan_whole(source, member));
+        return listing();
     }
 
-    Result<void> apply_kept_plan() {
+    Result<Outcome> apply_kept_plan() {
+        if (was_carried_out(target_, arguments_.token)) return unchanged(restored_already);
         auto planned = QUORATE_TRY(restores_.kept_plan());
         RestorePlan& plan = planned.plan;
         if (plan.token != arguments_.token)
@@ -102,7 +109,7 @@ class RestoreCommand {
                 "quorate restore plan again");
         QUORATE_TRY(check_are_planned_files(arguments_.source, plan.source));
         if (planned.partial.selection) return apply_keys(planned.partial, plan.source);
-        if (QUORATE_TRY(watch_or_refuse(target_, plan.token, timeout_))) return {};
+        if (QUORATE_TRY(watch_or_refuse(target_, plan.token, timeout_))) return changed();
         const auto record = QUORATE_TRY(from_cluster(restores_.record()));
         if (token_of(plan, record) != plan.token)
             return failure_of(
@@ -112,14 +119,16 @@ class RestoreCommand {
         const Consent& more = arguments_.source.accepted_losses;
         plan.source.accepted_losses.insert(plan.source.accepted_losses.end(), more.begin(),
                                            more.end());
-        return apply_restore(target_, restores_, plan, timeout_);
+        QUORATE_TRY(apply_restore(target_, restores_, plan, timeout_));
+        return changed();
     }
 
     // Makes the plan again, and compares the tokens.
-    Result<void> apply_repeated_plan() {
+    Result<Outcome> apply_repeated_plan() {
+        if (was_carried_out(target_, arguments_.token)) return unchanged(restored_already);
         if (!arguments_.partial.selection &&
             QUORATE_TRY(watch_or_refuse(target_, arguments_.token, timeout_)))
-            return {};
+            return changed();
         const auto source = QUORATE_TRY(from_cluster(restores_.reach(arguments_.source)));
         if (arguments_.partial.selection) return apply_keys(arguments_.partial, source);
         auto preview = QUORATE_TRY(preview_whole(source, nullptr));
@@ -134,7 +143,8 @@ class RestoreCommand {
                 "kubectl quorate restore plan");
         QUORATE_TRY(check_consent(preview.losses, plan.source.accepted_losses, plan.source.place));
         plan.source.place = *scratch_ / "snapshot.db";
-        return apply_restore(target_, restores_, plan, timeout_);
+        QUORATE_TRY(apply_restore(target_, restores_, plan, timeout_));
+        return changed();
     }
 
   private:
@@ -231,14 +241,15 @@ class RestoreCommand {
         return {};
     }
 
-    Result<void> apply_keys(const PartialRestoreArguments& partial, const Source& source) {
+    Result<Outcome> apply_keys(const PartialRestoreArguments& partial, const Source& source) {
         const LastWords words("interrupted; some keys may be restored, so run the command again");
         const auto member = QUORATE_TRY(from_cluster(target_.member(MemberChoice::leader)));
         QUORATE_TRY(make_scratch());
         const auto outcome = QUORATE_TRY(
             apply_partial_restore(partial, source, arguments_.token, member, scratch_->path()));
         if (partial.exact) print_undo(partial, source, member, outcome.planned_at);
-        return check_is_complete(partial, outcome);
+        QUORATE_TRY(check_is_complete(partial, outcome));
+        return Outcome{outcome.has_written};
     }
 
     // Names a store only after it has seen the revision there.
@@ -298,8 +309,11 @@ RestoreVerbs add_plan_and_apply(const Verb& restore,
                                 RestoreCommand::Action apply) {
     const RestoreVerbs verbs{restore.add_verb("plan", "shows what a restore would change"),
                              restore.add_verb("apply", "carries out the plan")};
-    verbs.plan.runs([arguments] { return RestoreCommand::run(*arguments, &RestoreCommand::plan); });
-    verbs.apply.runs([arguments, apply] { return RestoreCommand::run(*arguments, apply); });
+    verbs.plan.runs([arguments]() -> Result<void> {
+        QUORATE_TRY(RestoreCommand::run(*arguments, &RestoreCommand::plan));
+        return {};
+    });
+    runs_change(verbs.apply, [arguments, apply] { return RestoreCommand::run(*arguments, apply); });
     return verbs;
 }
 

@@ -1,8 +1,7 @@
-#include <iostream>
-
 #include "adapters/server/directory.hpp"
 #include "adapters/server/setup/generations.hpp"
 #include "tools/cli/duration.hpp"
+#include "tools/cli/outcome.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/places/server.hpp"
 #include "tools/quorate/remote/await.hpp"
@@ -40,7 +39,7 @@ bool servers_agree_on(const machine::Layout& layout, std::uint32_t replicas) {
     });
 }
 
-Result<void> scale(const ScaleArguments& arguments) {
+Result<Outcome> scale(const ScaleArguments& arguments) {
     QUORATE_TRY(check_replicas(arguments.replicas));
     const machine::Layout layout = home_at(arguments.dir);
     QUORATE_TRY(must_not_be_in_a_pod(layout, "use kubectl scale statefulset"));
@@ -54,19 +53,20 @@ Result<void> scale(const ScaleArguments& arguments) {
     QUORATE_TRY(must_run(layout));
     const auto replicas = static_cast<std::uint32_t>(arguments.replicas);
     QUORATE_TRY(as_input(check_ports_of_new_servers(layout, replicas)));
+    const bool is_new = read_replica_count(layout) != replicas;
     QUORATE_TRY(write_replica_count(layout, replicas));
     warn_of_even_count(replicas);
     if (replicas > 0 && !servers_agree_on(layout, replicas))
         warn("the servers have not agreed on this yet; quorate up keeps asking them");
     ServerRemote target(layout);
-    if (!arguments.wait) {
-        std::cout << (replicas == 0 ? "the cluster pauses, and keeps its data"
-                                    : "the desired replica count is " + std::to_string(replicas))
-                  << "; see " << target.command("status") << std::endl;
-        return {};
-    }
+    if (!arguments.wait)
+        return Outcome{
+            is_new, (replicas == 0 ? "the cluster pauses, and keeps its data"
+                                   : "the desired replica count is " + std::to_string(replicas)) +
+                        "; see " + target.command("status")};
     const LastWords words("stopped waiting; the agents go on: see " + target.command("status"));
-    return await(target, {replicas == 0 ? "paused" : "steady", replicas}, arguments.timeout);
+    QUORATE_TRY(await(target, {replicas == 0 ? "paused" : "steady", replicas}, arguments.timeout));
+    return Outcome{is_new};
 }
 
 }  // namespace
@@ -79,7 +79,7 @@ void add_scale(const Verb& program) {
     verb.add_flag("--wait", arguments->wait, "wait until the cluster is steady at the new size");
     verb.add_option("--timeout", arguments->timeout, "timeout for --wait").show_default();
     verb.add_option("--dir", arguments->dir, "directory of the cluster").show_default();
-    verb.runs([arguments] { return scale(*arguments); });
+    runs_change(verb, [arguments] { return scale(*arguments); });
 }
 
 }  // namespace quorate::cli

@@ -8,6 +8,7 @@
 #include "tools/quorate/server/install.hpp"
 #include "tools/quorate/server/roster.hpp"
 #include "tools/quorate/systemd/service.hpp"
+#include "tools/quorate/verbs/set.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {
@@ -25,49 +26,50 @@ struct RosterArguments {
 };
 
 using RosterAction =
-    std::function<Result<void>(const RosterArguments&, const machine::Layout&, Span)>;
+    std::function<Result<Outcome>(const RosterArguments&, const machine::Layout&, Span)>;
 
 Verb add_roster_verb(const Verb& server, const std::shared_ptr<RosterArguments>& arguments,
                      const char* name, const char* help, const RosterAction& act) {
     const Verb verb = server.add_verb(name, help);
     verb.add_option("--dir", arguments->dir, "directory of this server").show_default();
-    verb.runs(
-        [arguments, act] { return act(*arguments, home_at(arguments->dir), arguments->timeout); });
+    runs_change(verb, [arguments, act] {
+        return act(*arguments, home_at(arguments->dir), arguments->timeout);
+    });
     return verb;
 }
 
-Result<void> list_verb(const RosterArguments& arguments, const machine::Layout& layout, Span) {
-    return list_servers(layout, arguments.format);
-}
-
-Result<void> remove_verb(const RosterArguments& arguments, const machine::Layout& layout,
-                         Span timeout) {
+Result<Outcome> remove_verb(const RosterArguments& arguments, const machine::Layout& layout,
+                            Span timeout) {
     if (arguments.cancels) return cancel_removals(layout);
     if (arguments.name.empty()) return bad_input("server remove: name the server to remove");
     return remove_server(layout, arguments.name, timeout);
 }
 
-Result<void> leave_verb(const RosterArguments& arguments, const machine::Layout& layout,
-                        Span timeout) {
+Result<Outcome> leave_verb(const RosterArguments& arguments, const machine::Layout& layout,
+                           Span timeout) {
     return arguments.is_alone ? leave_alone(layout, timeout) : leave_cluster(layout, timeout);
 }
 
-Result<void> uninstall_verb(const RosterArguments& arguments, const machine::Layout&,
-                            Span timeout) {
+Result<Outcome> uninstall_verb(const RosterArguments& arguments, const machine::Layout&,
+                               Span timeout) {
     const Leaving leaving = arguments.is_alone  ? Leaving::alone
                             : arguments.is_last ? Leaving::as_the_last
                                                 : Leaving::with_the_others;
     return uninstall_server(directory_for_root(arguments.dir), leaving, timeout);
 }
 
-Result<void> give_up_verb(const RosterArguments& arguments, const machine::Layout& layout, Span) {
+Result<Outcome> give_up_verb(const RosterArguments& arguments, const machine::Layout& layout,
+                             Span) {
     return give_up_servers(layout, arguments.names);
 }
 
 void add_roster_verbs(const Verb& server) {
     auto arguments = std::make_shared<RosterArguments>();
     const auto add = std::bind_front(add_roster_verb, server, arguments);
-    add_output(add("list", "lists the servers and their addresses", list_verb), arguments->format);
+    const Verb list = server.add_verb("list", "lists the servers and their addresses");
+    list.add_option("--dir", arguments->dir, "directory of this server").show_default();
+    add_output(list, arguments->format);
+    list.runs([arguments] { return list_servers(home_at(arguments->dir), arguments->format); });
 
     const Verb remove = add("remove", "takes a server out of the cluster", remove_verb);
     remove.add_option("name", arguments->name, "name of the server");
@@ -90,13 +92,25 @@ void add_roster_verbs(const Verb& server) {
         .required();
 }
 
+// A server that founds has the settings from its start, and one that joins was checked for them.
+Result<Outcome> install_verb(const ServerArguments& arguments) {
+    const bool was_a_server = has_server(directory_for_root(arguments.dir));
+    Outcome outcome = QUORATE_TRY(install_server(arguments));
+    if (!was_a_server || arguments.settings.empty()) return outcome;
+    const Outcome set =
+        QUORATE_TRY(apply_settings(arguments.dir, arguments.settings, arguments.timeout));
+    outcome.has_changed |= set.has_changed;
+    if (set.has_changed) outcome.message = set.message;
+    return outcome;
+}
+
 void add_service_verbs(const Verb& server) {
     auto arguments = std::make_shared<ServerArguments>();
     arguments->dir = service_dir();
     const Verb install =
         server.add_verb("install", "founds or joins a cluster, and runs the server with systemd");
     add_start_options(install, *arguments);
-    install.runs([arguments] { return install_server(*arguments); });
+    runs_change(install, [arguments] { return install_verb(*arguments); });
 
     const Verb unit = server.add_verb("unit", "prints the systemd unit that install writes");
     unit.add_option("--dir", arguments->dir, "directory of this server").show_default();

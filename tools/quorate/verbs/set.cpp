@@ -1,8 +1,11 @@
 // quorate set: lists the settings of a cluster, or changes them by a rolling restart. It changes
 // nothing before all checks have passed.
+#include "tools/quorate/verbs/set.hpp"
+
 #include <algorithm>
 #include <iostream>
 #include <limits>
+#include <ranges>
 
 #include "adapters/base/number.hpp"
 #include "adapters/config/agent_config.hpp"
@@ -60,7 +63,7 @@ Result<machine::Assignments> values_of_unit(const machine::Setup& setup, const O
     return values;
 }
 
-Result<void> list_settings(const machine::Layout& layout) {
+Result<Outcome> list_settings(const machine::Layout& layout) {
     const auto setup = QUORATE_TRY(kept_setup(layout));
     const Owners owners = QUORATE_TRY(agent::read_owners_etcd(layout));
     const machine::Assignments of_unit = QUORATE_TRY(values_of_unit(setup, owners));
@@ -84,7 +87,10 @@ Result<void> list_settings(const machine::Layout& layout) {
     if (const auto rollout = unfinished_rollout(layout))
         std::cout << "not included, since it is unfinished: " << rollout->title << "\n";
     std::cout << std::flush;
-    return {};
+    nlohmann::json settings = nlohmann::json::object();
+    for (const auto& row : rows | std::views::drop(1))
+        settings[row[0]] = {{"from", row[1]}, {"value", row[2]}};
+    return listing().with("settings", settings);
 }
 
 // The same change as flags of `quorate up`.
@@ -172,7 +178,7 @@ std::string title_of_change(const machine::SetupChange& change) {
     return title;
 }
 
-Result<void> set_settings(const SetArguments& arguments) {
+Result<Outcome> set_settings(const SetArguments& arguments) {
     const machine::Layout layout = home_at(arguments.dir);
     QUORATE_TRY(must_not_be_in_a_pod(layout, set_with_helm));
     QUORATE_TRY(must_be_home(layout));
@@ -192,15 +198,22 @@ Result<void> set_settings(const SetArguments& arguments) {
     const auto after = QUORATE_TRY(as_input(check_change(layout, before, change)));
     const std::string title = title_of_change(change);
     const auto target = std::make_unique<ServerRemote>(layout);
-    if (is_rolling || needs_restart(before.choices, after.choices))
-        return roll_out(*target, {new_operation_id(), title, change}, arguments.timeout);
+    if (is_rolling || needs_restart(before.choices, after.choices)) {
+        QUORATE_TRY(roll_out(*target, {new_operation_id(), title, change}, arguments.timeout));
+        return changed();
+    }
     QUORATE_TRY(change_without_restart(*target, change));
-    std::cout << title << (after.choices == before.choices ? ": unchanged" : ": done")
-              << "; no replica needs a restart" << std::endl;
-    return {};
+    if (after.choices == before.choices)
+        return unchanged(title + ": is in force already; no replica needs a restart");
+    return changed(title + ": done; no replica needs a restart");
 }
 
 }  // namespace
+
+Result<Outcome> apply_settings(const std::string& dir, const std::vector<std::string>& settings,
+                               const Duration& timeout) {
+    return set_settings({dir, settings, {}, timeout});
+}
 
 void add_set(const Verb& program) {
     auto arguments = std::make_shared<SetArguments>();
@@ -213,7 +226,7 @@ void add_set(const Verb& program) {
         .one_value_each_time();
     verb.add_option("--timeout", arguments->timeout, "how long to watch each step").show_default();
     verb.add_option("--dir", arguments->dir, "directory of the cluster").show_default();
-    verb.runs([arguments] { return set_settings(*arguments); });
+    runs_change(verb, [arguments] { return set_settings(*arguments); });
 }
 
 }  // namespace quorate::cli

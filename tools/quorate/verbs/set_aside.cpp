@@ -12,6 +12,7 @@
 #include "adapters/status/losses.hpp"
 #include "adapters/status/status_json.hpp"
 #include "tools/cli/duration.hpp"
+#include "tools/cli/outcome.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/print/status_text.hpp"
@@ -198,7 +199,7 @@ bool quorum_serves(Remote& target) {
     return status && std::ranges::any_of(status->members, agent::serves_quorate);
 }
 
-Result<void> purge_kept(const SetAsideArguments& arguments) {
+Result<Outcome> purge_kept(const SetAsideArguments& arguments) {
     if (arguments.names.empty() && !arguments.older_than.is_given())
         return bad_input(
             "set-aside purge: specify the folders, or use --older-than 7d (0s deletes all)");
@@ -207,7 +208,8 @@ Result<void> purge_kept(const SetAsideArguments& arguments) {
     const AllKept doomed = QUORATE_TRY(to_be_purged(arguments, *target, kept));
     if (doomed.empty()) {
         print_nothing("nothing to delete", arguments, kept);
-        return report_gaps(kept.gaps);
+        QUORATE_TRY(report_gaps(kept.gaps));
+        return unchanged();
     }
     const bool forced = arguments.force && !arguments.names.empty();
     if (!forced && !quorum_serves(*target))
@@ -225,8 +227,8 @@ Result<void> purge_kept(const SetAsideArguments& arguments) {
         if (const auto left = target->ask(replica.ordinal, purge); !left)
             kept.gaps.push_back(failure_on(replica, left.error()).error());
     }
-    if (kept.gaps.empty()) std::cout << "done" << std::endl;
-    return report_gaps(kept.gaps);
+    QUORATE_TRY(report_gaps(kept.gaps));
+    return changed("done").with("deleted", kept_as_json(doomed));
 }
 
 }  // namespace
@@ -246,7 +248,7 @@ void add_set_aside(const Verb& program, NewLocator new_locator) {
     purged.add_option("--older-than", arguments->older_than, "minimum age, such as 7d");
     purged.add_option("names", arguments->names, "folder names from set-aside list");
     purged.add_flag("--force", arguments->force, "delete the named folders even without a quorum");
-    purged.runs([arguments] { return purge_kept(*arguments); });
+    runs_change(purged, [arguments] { return purge_kept(*arguments); });
     add_loss_verb(verb, new_locator);
 }
 

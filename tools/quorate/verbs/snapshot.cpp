@@ -31,6 +31,7 @@
 #include "adapters/server/setup/setup.hpp"
 #include "core/rules/backup/signers.hpp"
 #include "core/rules/etcd_versions.hpp"
+#include "tools/cli/outcome.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/accept_loss.hpp"
 #include "tools/quorate/home.hpp"
@@ -327,7 +328,7 @@ Result<void> verify(const SnapshotArguments& arguments) {
                       arguments.store);
 }
 
-Result<void> erase(const SnapshotArguments& arguments) {
+Result<Outcome> erase(const SnapshotArguments& arguments) {
     auto store = QUORATE_TRY(as_input(store::open_store(arguments.store)));
     const auto objects = QUORATE_TRY(store->objects());
     for (const std::string& name : arguments.names)
@@ -339,10 +340,10 @@ Result<void> erase(const SnapshotArguments& arguments) {
         QUORATE_TRY(backup::delete_snapshot(*store, objects, name));
         std::cout << "deleted snapshot " << name << " and the changes after it" << std::endl;
     }
-    return {};
+    return changed().with("deleted", arguments.names);
 }
 
-Result<void> prune(const SnapshotArguments& arguments) {
+Result<Outcome> prune(const SnapshotArguments& arguments) {
     const auto keep = backup::parse_retention(arguments.keep);
     if (!keep) return bad_input("--keep: " + text_of(keep.error()));
     auto store = QUORATE_TRY(as_input(store::open_store(arguments.store)));
@@ -354,11 +355,10 @@ Result<void> prune(const SnapshotArguments& arguments) {
         std::cout << (count == 0 ? "nothing to delete"
                                  : "nothing was deleted; add --force to delete")
                   << std::endl;
-        return {};
+        return listing();
     }
     QUORATE_TRY(delete_surplus(*store, listed, surplus, warn));
-    std::cout << "deleted " << count << std::endl;
-    return {};
+    return Outcome{count > 0, "deleted " + std::to_string(count)};
 }
 
 // Proves the whole way before the first night.
@@ -388,16 +388,19 @@ void add_store_verbs(const Verb& verb, const std::shared_ptr<Locator>& locator) 
         locator->add_options_beside_paths(one);
         return one;
     };
-    const auto runs = [&](const Verb& one, Result<void> (*here)(const SnapshotArguments&),
-                          const std::function<Words(const SnapshotArguments&)>& words) {
-        one.runs([arguments, locator, here, words]() -> Result<void> {
+    using WordsInPod = std::function<Words(const SnapshotArguments&)>;
+    const auto at_store = [&]<class Value>(Result<Value> (*here)(const SnapshotArguments&),
+                                           const WordsInPod& words) {
+        return [arguments, locator, here, words]() -> Result<Value> {
             if (arguments->store.empty()) arguments->store = QUORATE_TRY(default_store(*locator));
             if (QUORATE_TRY(locator->run_at_store(words(*arguments)))) return {};
             arguments->source.asker.signer = locator->own_signer();
             arguments->dir = locator->directory();
             return here(*arguments);
-        });
+        };
     };
+    const auto runs = [&](const Verb& one, Result<void> (*here)(const SnapshotArguments&),
+                          const WordsInPod& words) { one.runs(at_store(here, words)); };
     const Verb listed = add("list", "lists the snapshots of each timeline");
     add_output(listed, arguments->output);
     listed.add_flag("-v,--verbose", arguments->is_verbose,
@@ -443,11 +446,11 @@ void add_store_verbs(const Verb& verb, const std::shared_ptr<Locator>& locator) 
 
     const Verb deleted = add("delete", "deletes the named snapshots");
     deleted.add_option("names", arguments->names, "snapshots, as shown by list").required();
-    runs(deleted, erase, [](const auto& a) {
-        Words words{"delete", a.store};
-        words.insert(words.end(), a.names.begin(), a.names.end());
-        return words;
-    });
+    runs_change(deleted, at_store(erase, [](const auto& a) {
+                    Words words{"delete", a.store};
+                    words.insert(words.end(), a.names.begin(), a.names.end());
+                    return words;
+                }));
 
     const Verb pruned = add("prune", "deletes snapshots that the retention rules do not keep");
     pruned
@@ -457,11 +460,11 @@ void add_store_verbs(const Verb& verb, const std::shared_ptr<Locator>& locator) 
         .required();
     pruned.add_flag("--force", arguments->force,
                     "delete the snapshots; by default they are only listed");
-    runs(pruned, prune, [](const auto& a) {
-        Words words{"prune", a.store, "--keep", a.keep};
-        if (a.force) words.push_back("--force");
-        return words;
-    });
+    runs_change(pruned, at_store(prune, [](const auto& a) {
+                    Words words{"prune", a.store, "--keep", a.keep};
+                    if (a.force) words.push_back("--force");
+                    return words;
+                }));
 
     const Verb checked = add("check", "tests that backups, restores and pruning work in a store");
     runs(checked, check, [](const auto& a) { return Words{"check", a.store}; });

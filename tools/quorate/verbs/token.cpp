@@ -1,9 +1,11 @@
 // quorate token: prints a short-lived token with which a machine joins, or replaces the long-lived
 // one from which those are derived (adapters/server/peers/token.hpp).
-#include <iostream>
+#include <utility>
 
 #include "adapters/base/password_file.hpp"
+#include "adapters/base/utc_stamp.hpp"
 #include "tools/cli/duration.hpp"
+#include "tools/cli/outcome.hpp"
 #include "tools/quorate/places/server.hpp"
 #include "tools/quorate/server/start.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
@@ -25,13 +27,16 @@ Result<void> must_have_token(const machine::Layout& layout) {
     return must_be_a_server(layout);
 }
 
-Result<void> create_token(const TokenArguments& arguments) {
+Result<Outcome> create_token(const TokenArguments& arguments) {
     if (arguments.ttl < seconds(1) || arguments.ttl > token_life_max)
         return bad_input("--ttl: " + arguments.ttl.text + " is not from 1s to 365d");
     const machine::Layout layout = home_at(arguments.dir);
     QUORATE_TRY(must_have_token(layout));
-    QUORATE_TRY(print_invitation(layout, {arguments.ttl, arguments.machines}));
-    return {};
+    const auto token = QUORATE_TRY(print_invitation(layout, {arguments.ttl, arguments.machines}));
+    return changed()
+        .with("token", token.text)
+        .with("expires", utc_text(token.ends))
+        .with("machines", arguments.machines);
 }
 
 Result<servers::Token> next_token(const TokenArguments& arguments, const machine::Layout& layout) {
@@ -44,17 +49,18 @@ Result<servers::Token> next_token(const TokenArguments& arguments, const machine
                    arguments.file);
 }
 
-Result<void> rotate_token(const TokenArguments& arguments) {
+Result<Outcome> rotate_token(const TokenArguments& arguments) {
     const machine::Layout layout = home_at(arguments.dir);
     const auto token = QUORATE_TRY(as_input(next_token(arguments, layout)));
     const ServerRemote target(layout);
+    bool is_new = false;
     QUORATE_TRY(from_cluster(target.change_config([&](machine::SharedConfig& config, const auto&) {
-        config.token = token.text;
+        is_new |= std::exchange(config.token, token.text) != token.text;
         return Result<void>();
     })));
-    std::cout << "the new token is in " << layout.token().string()
-              << " on every server; no earlier token admits a machine any more" << std::endl;
-    return {};
+    if (!is_new) return unchanged("the servers have this token already");
+    return changed("the new token is in " + layout.token().string() +
+                   " on every server; no earlier token admits a machine any more");
 }
 
 }  // namespace
@@ -68,10 +74,10 @@ void add_token(const Verb& program) {
     create.add_option("--machines", arguments->machines, "how many machines the token admits")
         .in_range(1U, servers::token_machines_max)
         .show_default();
-    create.runs([arguments] { return create_token(*arguments); });
+    runs_change(create, [arguments] { return create_token(*arguments); });
     const Verb rotate = verb.add_verb("rotate", "replaces the long-lived token on all servers");
     rotate.add_option("--token-file", arguments->file, "file with the new one; default: random");
-    rotate.runs([arguments] { return rotate_token(*arguments); });
+    runs_change(rotate, [arguments] { return rotate_token(*arguments); });
     for (const Verb& one : {create, rotate})
         one.add_option("--dir", arguments->dir, "directory of this server").show_default();
 }

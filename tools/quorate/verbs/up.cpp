@@ -11,6 +11,7 @@
 #include "adapters/formats/conversion/survey.hpp"
 #include "adapters/formats/numbers.hpp"
 #include "adapters/pki/signing_key.hpp"
+#include "adapters/process/etcd_binary.hpp"
 #include "adapters/process/recorded_process.hpp"
 #include "adapters/server/directory.hpp"
 #include "adapters/server/joining.hpp"
@@ -20,6 +21,7 @@
 #include "adapters/server/setup/generations.hpp"
 #include "core/base/limits.hpp"
 #include "core/rules/etcd_versions.hpp"
+#include "tools/cli/outcome.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/accept_loss.hpp"
 #include "tools/quorate/home.hpp"
@@ -242,6 +244,31 @@ Result<UpPlan> plan_up_with_identity(UpArguments arguments) {
     return plan;
 }
 
+// Whether an `up` runs in the directory with all that these arguments and quorate.yaml ask for.
+bool runs_as_asked(const UpArguments& arguments) {
+    const machine::Layout layout = home_at(arguments.dir);
+    if (!running_up(layout) || !arguments.from.place.empty() || unfinished_rollout(layout))
+        return false;
+    const auto setup = kept_setup(layout);
+    const auto given = machine::parse_assignments(arguments.set);
+    if (!setup || !given) return false;
+    agent::Choices asked;
+    if (!agent::set_from_yaml(asked, layout.config())) return false;
+    for (const machine::Assignments& values : {setup->assigned, *given})
+        for (const auto& [key, value] : values)
+            if (!agent::set(asked, key, value)) return false;
+    const auto is_assigned = [&](const std::string& key) { return setup->assigned.contains(key); };
+    const auto etcd = process::find_etcd(arguments.etcd);
+    const auto backup = backup_with_store(layout, arguments.backup);
+    const std::int64_t replicas = read_replica_count(layout).value_or(0);
+    return asked == setup->choices && std::ranges::none_of(arguments.unset, is_assigned) &&
+           arguments.replicas.value_or(replicas) == replicas &&
+           arguments.port_base.value_or(setup->port_base) == setup->port_base &&
+           !(arguments.no_tls && setup->tls) &&
+           (arguments.etcd.empty() || (etcd && etcd->path == setup->etcd)) &&
+           (arguments.backup.empty() || (backup && backup->settings.enabled));
+}
+
 Result<void> up(const UpArguments& arguments) {
     // A reader that ends early, such as `head`, must neither prevent nor end the cluster.
     ::signal(SIGPIPE, SIG_IGN);
@@ -311,7 +338,11 @@ void add_up(const Verb& program) {
     verb.add_option("--unset", arguments->unset,
                     "remove a setting made earlier with --set; repeatable")
         .one_value_each_time();
-    verb.runs([arguments] { return up(*arguments); });
+    runs_change(verb, [arguments]() -> Result<Outcome> {
+        if (arguments->detach && runs_as_asked(*arguments))
+            return unchanged("this cluster is running already");
+        return as_change(up(*arguments));
+    });
 }
 
 }  // namespace quorate::cli

@@ -10,6 +10,7 @@
 #include "adapters/status/claims.hpp"
 #include "core/rules/etcd_versions.hpp"
 #include "tools/cli/duration.hpp"
+#include "tools/cli/outcome.hpp"
 #include "tools/quorate/adopt/plan.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/places/server.hpp"
@@ -40,10 +41,10 @@ class Upgrade {
     Upgrade(const UpgradeArguments& arguments, ServerRemote& target, Span timeout)
         : arguments_(arguments), target_(target), timeout_(timeout) {}
 
-    Result<void> run() {
+    Result<Outcome> run() {
         QUORATE_TRY(as_input(find_binaries()));
         if (arguments_.etcd.empty() || arguments_.replica) return restart_once();
-        if (QUORATE_TRY(watch_earlier_step())) return {};
+        if (QUORATE_TRY(watch_earlier_step())) return changed();
         const auto status = target_.status();
         const std::vector<Version> running =
             status ? running_releases(*status) : std::vector<Version>();
@@ -56,7 +57,7 @@ class Upgrade {
         if ((status->phase == agent::Phase::steady || older_format_in(*status)) &&
             is_set_everywhere_ &&
             std::ranges::count(running, wanted().version) == std::ssize(running))
-            return leave_as_it_is();
+            return leave_as_it_is(*status);
         std::vector<Version> available;
         for (const EtcdBinary& etcd : binaries_)
             available.push_back(etcd.version);
@@ -69,7 +70,9 @@ class Upgrade {
         if (std::ranges::max(running) < Version{3, 5, 0} && wanted().version >= Version{3, 5, 0})
             std::cout << "only a backup leads back to 3.4; to take one: "
                       << target_.command("backup create", " STORE") << std::endl;
-        return arguments_.only_plans ? Result<void>() : follow(path);
+        if (arguments_.only_plans) return listing();
+        QUORATE_TRY(follow(path));
+        return changed();
     }
 
   private:
@@ -144,19 +147,22 @@ class Upgrade {
         return request;
     }
 
-    Result<void> restart_once() {
+    Result<Outcome> restart_once() {
         const RolloutRequest request = request_for(wanted(), false);
-        if (!arguments_.only_plans) return roll_out(target_, request, timeout_);
-        std::cout << "step 1 of 1: " << request.title << std::endl;
-        return {};
+        if (arguments_.only_plans) {
+            std::cout << "step 1 of 1: " << request.title << std::endl;
+            return listing();
+        }
+        QUORATE_TRY(roll_out(target_, request, timeout_));
+        return changed();
     }
 
     // A downgrade that was interrupted before its first restart is taken back, too.
-    Result<void> leave_as_it_is() {
+    Result<Outcome> leave_as_it_is(const ClusterStatus& status) {
         if (!arguments_.only_plans) QUORATE_TRY(cancel_downgrade(target_, wanted().version));
-        std::cout << "every replica runs etcd " << to_text(wanted().version)
-                  << "; no replica needs a restart" << std::endl;
-        return {};
+        return Outcome{!arguments_.only_plans && older_format_in(status).has_value(),
+                       "every replica runs etcd " + to_text(wanted().version) +
+                           "; no replica needs a restart"};
     }
 
     // The step of a command that has ended goes on by itself. False: there is more to do.
@@ -232,7 +238,7 @@ class Upgrade {
     std::optional<agent::OwnersEtcd> owners_;  // of an adopted member
 };
 
-Result<void> upgrade(const UpgradeArguments& arguments) {
+Result<Outcome> upgrade(const UpgradeArguments& arguments) {
     const machine::Layout layout = home_at(arguments.dir);
     QUORATE_TRY(must_not_be_in_a_pod(layout, upgrade_with_helm));
     QUORATE_TRY(must_own(layout));
@@ -255,7 +261,7 @@ std::string namespace_given(const Remote& target) {
 }
 
 // The pods' etcd is a value of the chart, which Helm would set back. So this only prepares a step.
-Result<void> prepare_helm_upgrade(const HelmUpgradeArguments& arguments) {
+Result<Outcome> prepare_helm_upgrade(const HelmUpgradeArguments& arguments) {
     constexpr std::uint32_t newest_patch = 999;  // the image has one that the agents accept
     constexpr bool may_be_adopted = true;        // the status does not say
     Version wanted = parse_version(arguments.release);
@@ -276,12 +282,15 @@ Result<void> prepare_helm_upgrade(const HelmUpgradeArguments& arguments) {
     if (!arguments.only_plans)
         QUORATE_TRY(
             from_cluster(prepare_first_step(*target, status, path, may_be_adopted, minutes(5))));
-    if (std::ranges::count(running, minor_of(wanted), minor_of) == std::ssize(running)) {
+    const bool is_there =
+        std::ranges::count(running, minor_of(wanted), minor_of) == std::ssize(running);
+    const bool has_prepared = !is_there || older_format_in(status);
+    if (is_there) {
         std::cout << "every replica runs etcd " << arguments.release
                   << (arguments.only_plans ? "; without --plan, this cancels any prepared downgrade"
                                            : "")
                   << std::endl;
-        return {};
+        return arguments.only_plans ? listing() : Outcome{has_prepared};
     }
     for (std::size_t i = 0; i < path.steps.size(); ++i)
         std::cout << "step " << i + 1 << " of " << path.steps.size() << ": etcd "
@@ -290,7 +299,7 @@ Result<void> prepare_helm_upgrade(const HelmUpgradeArguments& arguments) {
         std::cout << "without --plan, this "
                   << (path.goes_back ? "converts the data" : "prepares etcd")
                   << " for step 1, and names the helm command that restarts the pods" << std::endl;
-        return {};
+        return listing();
     }
     if (path.goes_back) {
         const std::string now = minor_text(minor_after(path.steps.front()));
@@ -305,7 +314,7 @@ Result<void> prepare_helm_upgrade(const HelmUpgradeArguments& arguments) {
               << "keep quorate.etcd in your values file, too"
               << (path.steps.size() > 1 ? "\nwhen all pods are ready, repeat this command" : "")
               << std::endl;
-    return {};
+    return changed().with("helm_command", line);
 }
 
 }  // namespace
@@ -323,7 +332,7 @@ void add_upgrade(const Verb& program) {
     verb.add_option("--replica", arguments->replica, "upgrade only this replica");
     verb.add_option("--timeout", arguments->timeout, "how long to watch each step").show_default();
     verb.add_option("--dir", arguments->dir, "directory of the cluster").show_default();
-    verb.runs([arguments] { return upgrade(*arguments); });
+    runs_change(verb, [arguments] { return upgrade(*arguments); });
 }
 
 void add_helm_upgrade(const Verb& program, NewLocator new_locator) {
@@ -333,7 +342,7 @@ void add_helm_upgrade(const Verb& program, NewLocator new_locator) {
     arguments->locator->add_options(verb);
     verb.add_option("--etcd", arguments->release, "minor release to go to, such as 3.7");
     verb.add_flag("--plan", arguments->only_plans, "print the steps and change nothing");
-    verb.runs([arguments] { return prepare_helm_upgrade(*arguments); });
+    runs_change(verb, [arguments] { return prepare_helm_upgrade(*arguments); });
 }
 
 }  // namespace quorate::cli
