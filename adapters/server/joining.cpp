@@ -315,6 +315,7 @@ class FirstStart {
           listener_(token_) {}
 
     Result<StartOutcome> run(const std::function<void(const std::string&)>& print_line) {
+        print_line_ = print_line;
         const bool is_unattended = rejoins_by_itself(start_, facts_);
         etcd_ = QUORATE_TRY(passing_if(is_unattended, process::find_etcd(options_.etcd)));
         options_.etcd = etcd_.path;
@@ -408,6 +409,17 @@ class FirstStart {
             exchanges.front().named);
     }
 
+    // `seen`: the address from which the cluster has seen this machine's request come.
+    void note_translated_address(const std::string& seen) const {
+        if (!advertised_address(options_).empty() || start_.member || is_loopback(seen) ||
+            address_towards(seen) == seen || std::ranges::count(interface_addresses(), seen) > 0)
+            return;
+        print_line_("the other servers reach this machine at " + seen +
+                    ", which is none of its own addresses, as behind a NAT. Clients are given one "
+                    "of its own; if they cannot reach that, repeat this command with --advertise " +
+                    seen);
+    }
+
     Result<StartOutcome> join(const std::vector<HelloExchange>& exchanges) {
         const HelloExchange& exchange = best_of(exchanges);
         if (start_.check_members && exchange.answer->is_proven &&
@@ -427,6 +439,8 @@ class FirstStart {
             })));
         const auto self = reply.chosen ? server_with_id(reply.chosen->state, id_) : std::nullopt;
         if (!self) return refused("has not listed this server", exchange.named);
+        if (const std::string* seen = reply.addresses.find(self->replica))
+            note_translated_address(*seen);
         const auto fill = [&](const machine::Layout& filled) -> Result<void> {
             QUORATE_TRY(write_joined_server(filled, *self, identity_.key, options_, reply));
             if (start_.member) QUORATE_TRY(agent::write_unpublished_member(filled, *start_.member));
@@ -480,6 +494,7 @@ class FirstStart {
     pki::ServerIdentity identity_;
     process::EtcdBinary etcd_;
     JoinListener listener_;
+    std::function<void(const std::string&)> print_line_;
 };
 
 Result<ServerOptions> with_defaults(ServerOptions options) {

@@ -40,6 +40,9 @@ TEST_F(Servers, JoinThroughAnyServerAndLeaveAgain) {
         at('a').run_here({test::quorate_binary(), "set-aside", "list", "--dir", at('a').dir()});
     EXPECT_NE(listed.err.find("of a former server"), std::string::npos) << listed.err;
     await_steady("bc");
+    EXPECT_NE(at('c').must({"server", "remove", "a"}).find("nothing was changed"),
+              std::string::npos);
+    expect_one_line(at('c').quorate({"server", "remove", "aa"}), 2, {"no server aa"});
     expect_one_line(at('a').run_here(at('a').server_command({"--cluster-init"})), 2,
                     {"was removed", "--start-over"});
 
@@ -49,6 +52,19 @@ TEST_F(Servers, JoinThroughAnyServerAndLeaveAgain) {
     at('c').must({"server", "leave"});
     await_steady("ab");
     expect_no_write_lost();
+}
+
+TEST_F(Servers, NameTheOptionForAMachineBehindANat) {
+    form_empty(1);
+    Machine& b = add_machine();
+    // Only a translates, so b does not have the address at which a sees and reaches it.
+    const Ran translated = at('a').run_here(
+        {"sh", "-ec",
+         "iptables -t nat -A INPUT -s " + b.address() + " -j SNAT --to-source 10.77.0.99;" +
+             "iptables -t nat -A OUTPUT -d 10.77.0.99 -j DNAT --to-destination " + b.address()});
+    if (translated.status != 0) GTEST_SKIP() << "no NAT here: " << translated.err;
+    b.start(invitation(at('a')));
+    b.await_line("--advertise 10.77.0.99");
 }
 
 TEST_F(Servers, BadInputChangesNothing) {
