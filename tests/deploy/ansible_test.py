@@ -224,4 +224,4 @@ if __name__ == "__main__":
     if not shutil.which("ansible-playbook"):
         print("needs tools/setup --systemd")
         sys.exit(77)
-    systemd_test.main()
+    systemd_test.main(default_etcd="3.6")

@@ -510,10 +510,10 @@ class ShardLoader(unittest.TestLoader):
         return super().getTestCaseNames(case_class)[shard::shards]
 
 
-def main():
-    """Runs the cases of the program that was started, in namespaces of their own."""
+def main(default_etcd="3"):
+    """Runs the cases of the program that was started, in namespaces of their own. The package also has etcd 3.5."""
     global PACKAGE
-    etcd, older_etcd = built_etcd(), built_etcd("3.5")
+    etcd, older_etcd = built_etcd(default_etcd), built_etcd("3.5")
     if None in (etcd, older_etcd) or os.geteuid() != 0 or not shutil.which("systemd-nspawn"):
         print("needs root, tools/setup --systemd and tools/etcd-versions ci")
         sys.exit(77)
