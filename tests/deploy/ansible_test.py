@@ -30,7 +30,10 @@ exec nsenter --all --target "$(cat "$(dirname "$0")/${@: -2:1}.pid")" \\
 PATRONI = """scope: pg
 name: {name}
 restapi: {{listen: "0.0.0.0:8008", connect_address: "{name}:8008"}}
-bootstrap: {{dcs: {{loop_wait: 2}}, initdb: [no-sync], pg_hba: [host all all all trust, host replication all all trust]}}
+bootstrap:
+  dcs: {{loop_wait: 2}}
+  initdb: [no-sync]
+  pg_hba: [host all all all trust, host replication all all trust]
 postgresql:
   listen: 0.0.0.0:5432
   connect_address: {name}:5432
@@ -84,10 +87,11 @@ class WithRole(unittest.TestCase):
         connection = {"ansible_ssh_executable": str(self.folder / "enter"), "ansible_ssh_transfer_method": "piped",
                       "ansible_user": "root", "ansible_python_interpreter": "/usr/bin/python3"}
         inventory = self.folder / "inventory.json"
-        inventory.write_text(json.dumps({"quorate": {"hosts": dict.fromkeys(hosts), "vars": connection | self.variables}}))
+        group = {"hosts": dict.fromkeys(hosts), "vars": connection | self.variables}
+        inventory.write_text(json.dumps({"quorate": group}))
+        variables = os.environ | {"HOME": str(self.folder), "ANSIBLE_PIPELINING": "1", "LC_ALL": "C.UTF-8"}
         done = subprocess.run(["ansible-playbook", "--inventory", inventory, ROOT / "deploy/ansible" / playbook],
-                              env=os.environ | {"HOME": str(self.folder), "ANSIBLE_PIPELINING": "1", "LC_ALL": "C.UTF-8"},
-                              stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
+                              env=variables, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
         self.printed = done.stdout
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         tasks = re.findall(r"^TASK \[(?:quorate : )?(.*?)\] \*+\n(.*?)^$", done.stdout, re.MULTILINE | re.DOTALL)

@@ -49,8 +49,9 @@ class Verbs(WithPrograms):
             verbs = re.findall(r"^### (.*?)\n(.*?)(?=^##|\Z)", reference, re.MULTILINE | re.DOTALL)
             self.assertGreater(len(verbs), 30)
             lacking = {verb for verb, text in verbs if "says whether anything changed" not in " ".join(text.split())}
+            exempt = CHANGE_NO_CLUSTER | RUN_UNTIL_STOPPED | HAVE_AN_OBJECT_OF_THEIR_OWN | more
             with self.subTest(program):
-                self.assertEqual(lacking - CHANGE_NO_CLUSTER - RUN_UNTIL_STOPPED - HAVE_AN_OBJECT_OF_THEIR_OWN - more, set())
+                self.assertEqual(lacking - exempt, set())
 
     def test_a_failure_is_one_object_with_the_line_and_the_code_of_the_text(self):
         for words in (["scale", "3", "--dir", "missing"], ["scale", "--banana"], ["scale", "3", "--dir="],

@@ -231,8 +231,8 @@ Result<Outcome> leave_as_the_last(const machine::Layout& layout, Span timeout) {
 
 // Another directory than the default ones must show that a server was there, or it may be mistyped.
 bool has_nothing_to_uninstall(const machine::Layout& layout) {
-    if (!installed_dir().empty() || has_server(layout) || !servers_beside(layout).empty() ||
-        present(machine::layout_at(layout.root()).setup()))
+    if (!installed_dir().empty() || has_server(layout) || layout.is_of_up() ||
+        machine::layout_at(layout.root()).is_of_up())
         return false;
     return layout.root() == normal_path(working_dir) || layout.root() == default_service_dir ||
            present(servers::former_servers(layout));
