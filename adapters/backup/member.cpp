@@ -9,7 +9,7 @@
 
 #include "adapters/backup/endpoints.hpp"
 #include "adapters/base/files.hpp"
-#include "adapters/base/password_file.hpp"
+#include "adapters/base/secret_file.hpp"
 #include "adapters/base/url.hpp"
 #include "adapters/etcd/client_urls.hpp"
 #include "adapters/etcd/url.hpp"

@@ -2,7 +2,11 @@
 
 #include <charconv>
 #include <utility>
+#include <vector>
 
+#include "adapters/backup/stored_retention.hpp"
+#include "adapters/base/stored_spelling.hpp"
+#include "adapters/base/typed_text.hpp"
 #include "adapters/base/units.hpp"
 
 namespace quorate::backup {
@@ -38,19 +42,36 @@ Result<void> set(Retention& keep, std::string_view name, std::string_view value)
         std::string(name));
 }
 
+// The name in lower case, and the value.
+std::vector<std::pair<std::string, std::string>> rules_in(std::string_view text) {
+    std::vector<std::string> typed = words_between(trimmed(text), ',');
+    if (!typed.empty() && typed.back().empty()) typed.pop_back();
+    std::vector<std::pair<std::string, std::string>> rules;
+    for (const std::string_view one : typed) {
+        const std::size_t equals = std::min(one.find('='), one.size());
+        rules.emplace_back(lower_case(trimmed(one.substr(0, equals))),
+                           trimmed(one.substr(std::min(equals + 1, one.size()))));
+    }
+    return rules;
+}
+
 }  // namespace
 
 Result<Retention> parse_retention(std::string_view text) {
     Retention keep;
-    if (text.empty()) return refused("needs at least one rule, such as last=3", "retention");
-    while (!text.empty()) {
-        const std::string_view one = text.substr(0, text.find(','));
-        text.remove_prefix(std::min(one.size() + 1, text.size()));
-        const std::size_t equals = std::min(one.find('='), one.size());
-        const std::string_view value = one.substr(std::min(equals + 1, one.size()));
-        QUORATE_TRY(set(keep, one.substr(0, equals), value));
-    }
+    const auto rules = rules_in(text);
+    if (rules.empty()) return refused("needs at least one rule, such as last=3", "retention");
+    for (const auto& [name, value] : rules)
+        QUORATE_TRY(set(keep, name, value));
     return keep;
+}
+
+std::string stored_retention(const std::string& text) {
+    if (!parse_retention(text)) return text;
+    std::string stored;
+    for (const auto& [name, value] : rules_in(text))
+        stored += (stored.empty() ? "" : ",") + name + "=" + in_stored_spelling(value);
+    return stored;
 }
 
 }  // namespace quorate::backup

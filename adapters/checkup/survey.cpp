@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <charconv>
 
-#include "adapters/base/password_file.hpp"
+#include "adapters/base/secret_file.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/etcd/client_urls.hpp"
 #include "adapters/etcd/peer_http.hpp"

@@ -13,7 +13,7 @@
 #include "adapters/backup/member.hpp"
 #include "adapters/base/environment.hpp"
 #include "adapters/base/files.hpp"
-#include "adapters/base/password_file.hpp"
+#include "adapters/base/secret_file.hpp"
 #include "adapters/base/url.hpp"
 #include "adapters/base/wording.hpp"
 #include "adapters/disk/examine.hpp"
@@ -169,6 +169,8 @@ bool is_directory_of_running_etcd(const MigrationSource& source) {
 
 Result<void> check_password_is_readable(const MigrationSource& source) {
     const std::string& file = source.password_file;
+    if (is_pipe(file))
+        return refused("is a pipe, and a migration reads its password again; give a file", file);
     if (!is_denied(file, R_OK)) return {};
     return lacks_rights("read this file", file, "r", as_word(file));
 }

@@ -4,7 +4,7 @@
 
 #include "adapters/base/base64.hpp"
 #include "adapters/base/files.hpp"
-#include "adapters/base/password_file.hpp"
+#include "adapters/base/secret_file.hpp"
 #include "adapters/base/system_ca.hpp"
 #include "adapters/base/url.hpp"
 #include "adapters/json/field.hpp"

@@ -3,6 +3,7 @@
 #include <cstdlib>
 
 #include "adapters/base/files.hpp"
+#include "adapters/base/typed_text.hpp"
 
 namespace quorate::store {
 
@@ -10,9 +11,9 @@ namespace fs = std::filesystem;
 
 Result<std::string> read_secret(const fs::path& file) {
     auto text = QUORATE_TRY(read_file(file));
-    if (!text) return refused("does not exist; create it, or correct its name", file);
+    if (!text) return refused("does not exist; correct its name, or put the file there", file);
     text->resize(text->find_last_not_of(" \t\r\n") + 1);
-    return std::move(*text);
+    return std::string(without_byte_order_mark(*text));
 }
 
 Result<Variables> Variables::read() {

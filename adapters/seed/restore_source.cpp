@@ -12,6 +12,7 @@
 #include "adapters/base/files.hpp"
 #include "adapters/base/opened_files.hpp"
 #include "adapters/base/scratch.hpp"
+#include "adapters/base/typed_time.hpp"
 #include "adapters/base/url.hpp"
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/base/warn.hpp"
@@ -279,12 +280,8 @@ Result<backup::Moment> moment_of(const MomentArguments& arguments) {
         moment.deleted_key = *arguments.deleted_key;
     }
     if (!arguments.time) return moment;
-    const auto time = parse_rfc3339(*arguments.time);
-    if (!time)
-        return failure_of(FailureCause::input,
-                          "is not a time such as 10m, or with its zone, 2026-12-22T14:03:00Z or "
-                          "2026-12-22T15:03:00+01:00",
-                          *arguments.time);
+    const auto time = parse_time(*arguments.time);
+    if (!time) return std::unexpected(time.error());
     if (*time > clock::wall())
         return failure_of(FailureCause::input, "is in the future", *arguments.time);
     // The instant zero stands for the newest state.

@@ -51,7 +51,7 @@ TEST(Spans, HaveUnits) {
 }
 
 TEST(Spans, WithoutUnitsOrSenseAreNone) {
-    for (const char* text : {"", "5", "ms", "5 s", "-5s", "1.5s", "5x", "30s1m", "5s5s", "s5",
+    for (const char* text : {"", "5", "ms", "-5s", "5x", "30s1m", "5s5s", "s5",
                              "99999999999999999999s", "9223372036854775807h"})
         EXPECT_EQ(parse_span(text), std::nullopt) << text;
 }

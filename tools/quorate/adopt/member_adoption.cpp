@@ -6,8 +6,8 @@
 #include <csignal>
 #include <iostream>
 
-#include "adapters/base/password_file.hpp"
 #include "adapters/base/random.hpp"
+#include "adapters/base/secret_file.hpp"
 #include "adapters/base/set_aside.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/disk/examine.hpp"

@@ -6,7 +6,7 @@
 #include <iostream>
 
 #include "adapters/base/address.hpp"
-#include "adapters/base/password_file.hpp"
+#include "adapters/base/secret_file.hpp"
 #include "adapters/disk/examine.hpp"
 #include "adapters/disk/in_memory.hpp"
 #include "adapters/etcd/client.hpp"

@@ -1,6 +1,6 @@
 #include "tools/quorate/restore/source.hpp"
 
-#include "adapters/base/units.hpp"
+#include "adapters/base/typed_time.hpp"
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/clock/clock.hpp"
 #include "tools/quorate/accept_loss.hpp"
@@ -8,10 +8,13 @@
 namespace quorate::cli {
 
 std::string as_absolute(const std::string& time) {
-    constexpr std::string_view suffix = " ago";
-    const auto ago =
-        parse_span(time.substr(0, time.size() - (time.ends_with(suffix) ? suffix.size() : 0)));
-    return ago && ago->us < clock::wall().us ? utc_text(clock::wall() - *ago) : time;
+    const auto at = parse_past_time(time, clock::wall(), warn);
+    // A pod of an earlier release reads only RFC 3339.
+    if (!at || parse_rfc3339(time)) return time;
+    const std::string whole = utc_text(std::max(*at, Instant{}));
+    const std::int64_t millis = at->us / 1000 % 1000;
+    if (millis <= 0 || !parse_time(time)) return whole;
+    return whole.substr(0, whole.size() - 1) + "." + std::to_string(1000 + millis).substr(1) + "Z";
 }
 
 void add_choice_options(const Verb& verb, Source& source, const std::string& needs) {
