@@ -70,6 +70,9 @@ int main(int argc, char** argv) {
     show_transfers();
     // gRPC logs each connection that ends as an error; quorate logs what that means for etcd.
     ::setenv("GRPC_VERBOSITY", "NONE", 0);
+    // gRPC's own resolver waits for DNS even for a name in /etc/hosts, which etcd finds at once. An
+    // agent's place chooses for it: in a pod, all names come from DNS, and no lookup may block.
+    if (argc < 2 || std::string_view(argv[1]) != "run") ::setenv("GRPC_DNS_RESOLVER", "native", 0);
     // Debian builds Abseil with this debugging aid, which records the order of all locks of gRPC.
     absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
     if (kubectl::is_plugins_completion(argv[0])) {

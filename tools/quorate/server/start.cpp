@@ -7,8 +7,8 @@
 #include <iostream>
 
 #include "adapters/base/own_program.hpp"
-#include "adapters/base/password_file.hpp"
 #include "adapters/base/reserve.hpp"
+#include "adapters/base/secret_file.hpp"
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/base/wording.hpp"
 #include "adapters/clock/clock.hpp"

@@ -4,11 +4,10 @@
 #include <unistd.h>
 
 #include <csignal>
-#include <cstdlib>
 #include <iostream>
 
 #include "adapters/base/environment.hpp"
-#include "adapters/base/password_file.hpp"
+#include "adapters/base/secret_file.hpp"
 #include "adapters/base/wording.hpp"
 #include "adapters/kubeadm/node.hpp"
 #include "adapters/kubeadm/paths.hpp"
@@ -61,8 +60,6 @@ Result<EtcdUnit> unit_of(const AdoptArguments& arguments, const std::string& ver
         return bad_input("--user " + arguments.access.user +
                          ": a unit of systemd cannot name this user");
     ::signal(SIGPIPE, SIG_IGN);  // OpenSSL may write to a connection that is closed
-    // gRPC's own resolver waits for DNS even for a name in /etc/hosts, which etcd finds at once.
-    ::setenv("GRPC_DNS_RESOLVER", "native", 0);
     return with_cause(FailureCause::refusal, arguments.etcd.empty() ? EtcdUnit::find(arguments.unit)
                                                                     : EtcdUnit::for_static_pod());
 }

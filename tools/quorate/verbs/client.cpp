@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "adapters/base/files.hpp"
-#include "adapters/base/password_file.hpp"
+#include "adapters/base/secret_file.hpp"
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/base/wording.hpp"
 #include "adapters/pki/pki.hpp"

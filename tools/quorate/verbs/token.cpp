@@ -2,7 +2,7 @@
 // one from which those are derived (adapters/server/peers/token.hpp).
 #include <iostream>
 
-#include "adapters/base/password_file.hpp"
+#include "adapters/base/secret_file.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/quorate/places/server.hpp"
 #include "tools/quorate/server/start.hpp"
