@@ -11,8 +11,10 @@
 #include "adapters/backup/prune.hpp"
 #include "adapters/backup/schedule.hpp"
 #include "adapters/backup/snapshot.hpp"
+#include "adapters/backup/stored_retention.hpp"
 #include "adapters/base/environment.hpp"
 #include "adapters/base/files.hpp"
+#include "adapters/base/stored_spelling.hpp"
 #include "adapters/base/warn.hpp"
 #include "adapters/base/wording.hpp"
 #include "adapters/config/plain_backup.hpp"
@@ -125,9 +127,9 @@ void apply_backup_change(const BackupChange& change, bool is_adopted, BackupSett
     }
     settings.enabled = change.enabled.value_or(settings.enabled);
     settings.continuous = change.continuous.value_or(settings.continuous);
-    take(change.schedule, settings.schedule);
-    take(change.keep, settings.keep);
-    take(change.drill, settings.drill);
+    take(in_stored_spelling(change.schedule), settings.schedule);
+    take(backup::stored_retention(change.keep), settings.keep);
+    take(in_stored_spelling(change.drill), settings.drill);
     const bool has_new_keys =
         !change.encrypt_to.empty() && change.encrypt_to != settings.encrypt_to;
     if (has_new_keys) settings.encrypt_to = change.encrypt_to;

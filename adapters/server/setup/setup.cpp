@@ -62,7 +62,9 @@ Result<Assignments> parse_assignments(const std::vector<std::string>& words) {
         for (const std::string& word : parsed.etcd_arguments)
             for_etcd += (for_etcd.empty() ? "" : " ") + word;
         const std::string key = assignment.substr(0, assignment.find('='));
-        all[key] = key == "etcd_arguments" ? for_etcd : assignment.substr(key.size() + 1);
+        // A server of an earlier release reads only the spelling that Quorate writes itself.
+        for (const agent::KeyText& known : agent::keys_of(parsed))
+            if (known.key == key) all[key] = key == "etcd_arguments" ? for_etcd : known.value;
     }
     return all;
 }

@@ -1,5 +1,6 @@
 // kubectl quorate migrate: runs the verbs of `quorate migrate` in pod 0, which keeps the migration
 // as a server does. Only the source's password and certificates are read on this machine.
+#include "adapters/base/stored_spelling.hpp"
 #include "adapters/migration/source_files.hpp"
 #include "tools/quorate/accept_loss.hpp"
 #include "tools/quorate/plugin/verbs.hpp"
@@ -30,7 +31,8 @@ Result<void> migrate_in_first_pod(const PodMigrationArguments& arguments, const 
     add("--user", source.user);
     add("--accept-loss", words_of(source.accepted_losses));
     if (arguments.output != "text") add("--output", arguments.output);
-    if (verb == "apply" || verb == "abort") add("--timeout", arguments.timeout.text);
+    if (verb == "apply" || verb == "abort")
+        add("--timeout", in_stored_spelling(arguments.timeout.text));
     if (opens_source) words.emplace_back("--secrets-on-stdin");
     if (!source.place.empty()) words.push_back(source.place);
     const auto cluster = QUORATE_TRY(Cluster::find(arguments.target));

@@ -15,6 +15,7 @@
 #include "adapters/backup/manifest.hpp"
 #include "adapters/backup/prune.hpp"
 #include "adapters/backup/snapshot.hpp"
+#include "adapters/backup/stored_retention.hpp"
 #include "adapters/backup/tail.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/scratch.hpp"
@@ -458,7 +459,7 @@ void add_store_verbs(const Verb& verb, const std::shared_ptr<Locator>& locator) 
     pruned.add_flag("--force", arguments->force,
                     "delete the snapshots; by default they are only listed");
     runs(pruned, prune, [](const auto& a) {
-        Words words{"prune", a.store, "--keep", a.keep};
+        Words words{"prune", a.store, "--keep", backup::stored_retention(a.keep)};
         if (a.force) words.push_back("--force");
         return words;
     });

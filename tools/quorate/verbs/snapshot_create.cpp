@@ -4,6 +4,7 @@
 
 #include "adapters/backup/manifest.hpp"
 #include "adapters/backup/prune.hpp"
+#include "adapters/backup/stored_retention.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/clock/clock.hpp"
@@ -126,7 +127,8 @@ Result<void> create_from_cluster(CreateArguments arguments) {
         protect_like(*backup, dir.empty() ? std::nullopt : std::optional(home_at(dir)), arguments);
     }
     std::vector<std::string> words{"create", arguments.store, "--output", arguments.output};
-    if (!arguments.keep.empty()) words.insert(words.end(), {"--keep", arguments.keep});
+    if (!arguments.keep.empty())
+        words.insert(words.end(), {"--keep", backup::stored_retention(arguments.keep)});
     for (const std::string& key : arguments.public_keys)
         words.insert(words.end(), {"--encrypt-to", key});
     if (QUORATE_TRY(arguments.locator->run_at_store(words))) return {};
