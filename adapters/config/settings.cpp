@@ -12,6 +12,7 @@
 
 #include "adapters/base/files.hpp"
 #include "adapters/base/spelling.hpp"
+#include "adapters/base/typed_text.hpp"
 #include "adapters/config/yaml_reader.hpp"
 
 namespace quorate::agent {
@@ -82,7 +83,8 @@ constexpr Key keys[] = {
 
 std::unexpected<Failure> bad_value(std::string_view key, const std::string& value,
                                    const std::string& wanted) {
-    return refused(std::string(key) + ": \"" + value + "\" is not " + wanted, std::string(key));
+    return refused(std::string(key) + ": \"" + shortened(value) + "\" is not " + wanted,
+                   std::string(key));
 }
 
 Result<void> put(Span& field, const Key& key, const std::string& value) {
@@ -234,15 +236,15 @@ Result<void> set(Choices& choices, std::string_view name, const std::string& val
     for (const Key& key : keys)
         known.emplace_back(key.name);
     // etcd's own flags have dashes, and some are longer: quota-backend-bytes.
-    std::string word(name);
+    std::string word = shortened(name);
     std::ranges::replace(word, '-', '_');
     std::string meant = near_word(word, known);
     for (const std::string& key : known)
         if (meant.empty() && word.starts_with(key + "_")) meant = key;
-    return refused("unknown key \"" + std::string(name) + "\"" +
+    return refused("unknown key \"" + shortened(name) + "\"" +
                        (meant.empty() ? "" : "; you may mean " + meant) +
                        "; all keys are listed in docs/reference/settings.md",
-                   std::string(name));
+                   shortened(name));
 }
 
 Result<void> set(Choices& choices, const std::string& assignment) {
