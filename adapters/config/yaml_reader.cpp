@@ -13,6 +13,8 @@ namespace {
 
 constexpr std::size_t yaml_values_max = 50'000;  // keys count, too
 constexpr std::size_t yaml_depth_max = 64;
+// YAML's own limit for a key without "? ". Callers compare each key with all known ones.
+constexpr std::size_t yaml_key_max = 1024;
 
 // Measures a document as if its aliases were expanded, without expanding them.
 class ExpandedSize final : public YAML::EventHandler {
@@ -43,7 +45,7 @@ class ExpandedSize final : public YAML::EventHandler {
     }
     void OnMapStart(const YAML::Mark& mark, const std::string&, YAML::anchor_t anchor,
                     YAML::EmitterStyle::value) override {
-        open_.push_back({{}, mark, anchor});
+        open_.push_back({{}, mark, anchor, true});
     }
     void OnSequenceEnd() override { close(); }
     void OnMapEnd() override { close(); }
@@ -58,6 +60,8 @@ class ExpandedSize final : public YAML::EventHandler {
         Size size;
         YAML::Mark mark;
         YAML::anchor_t anchor;
+        bool is_map = false;
+        std::size_t children = 0;  // of a map: keys and values in turn
     };
 
     void close() {
@@ -73,7 +77,10 @@ class ExpandedSize final : public YAML::EventHandler {
         outer.values += size.values;
         outer.bytes += size.bytes;
         outer.depth = std::max(outer.depth, size.depth + 1);
-        if (outer.values > yaml_values_max)
+        const bool is_key = open_.back().is_map && open_.back().children++ % 2 == 0;
+        if (is_key && size.bytes > yaml_key_max)
+            excess_ = {"has a key of more than " + std::to_string(yaml_key_max) + " bytes", mark};
+        else if (outer.values > yaml_values_max)
             excess_ = {"holds more than " + std::to_string(yaml_values_max) + " values", mark};
         else if (outer.bytes > yaml_bytes_max)
             excess_ = {"is larger than 1 MiB with its aliases expanded", mark};

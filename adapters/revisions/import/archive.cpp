@@ -61,12 +61,15 @@ class Reader {
     virtual ~Reader() = default;
     virtual Result<void> write(std::string_view bytes) = 0;
     virtual Result<void> finish() = 0;
+    // Whether no later byte can hold a snapshot.
+    virtual bool ignores_the_rest() const { return false; }
 };
 
 class Ignored final : public Reader {
   public:
     Result<void> write(std::string_view) override { return {}; }
     Result<void> finish() override { return {}; }
+    bool ignores_the_rest() const override { return true; }
 };
 
 // "state.db" for "state.db.gz.age".
@@ -247,6 +250,8 @@ class File final : public Reader {
         return reader_->finish();
     }
 
+    bool ignores_the_rest() const override { return reader_ && reader_->ignores_the_rest(); }
+
   private:
     Result<void> begin() {
         auto reader = QUORATE_TRY(reader_of(head_, search_, at_));
@@ -276,6 +281,7 @@ class Compressed final : public Reader {
         auto whole = filter_.finish();
         return whole ? content_.finish() : whole;
     }
+    bool ignores_the_rest() const override { return content_.ignores_the_rest(); }
 
   private:
     File content_;
@@ -456,13 +462,19 @@ bool begins_with(const fs::path& path, std::string_view magic) {
 
 Result<void> read_to_its_end(const fs::path& backup, Reader& reader) {
     if (is_kept_open(backup)) {
-        QUORATE_TRY(
-            read_kept_open(backup, [&](std::string_view bytes) { return reader.write(bytes); }));
+        bool has_stopped = false;
+        const auto read = read_kept_open(backup, [&](std::string_view bytes) -> Result<void> {
+            has_stopped = reader.ignores_the_rest();
+            return has_stopped ? damaged("") : reader.write(bytes);
+        });
+        if (has_stopped) return {};
+        if (!read) return read;
         return reader.finish();
     }
     std::ifstream file(backup, std::ios::binary);
     std::vector<char> buffer(1 << 20);
     while (file) {
+        if (reader.ignores_the_rest()) return {};
         file.read(buffer.data(), static_cast<std::streamsize>(buffer.size()));
         const std::string_view bytes(buffer.data(), static_cast<std::size_t>(file.gcount()));
         QUORATE_TRY(reader.write(bytes));
