@@ -4,7 +4,7 @@
 #include <array>
 #include <string_view>
 
-#include "adapters/base/number.hpp"
+#include "adapters/config/etcd_file.hpp"
 
 namespace quorate::agent {
 namespace {
@@ -60,7 +60,7 @@ std::optional<std::string> value_of(std::string_view flag,
 
 std::optional<std::int64_t> named_quota(const std::vector<std::string>& arguments) {
     const auto value = value_of(quota_flag, arguments);
-    return value ? parse_number<std::int64_t>(*value) : std::nullopt;
+    return value ? parse_go_integer(*value) : std::nullopt;
 }
 
 bool stops_gracefully(Version version, const std::vector<std::string>& arguments) {
@@ -102,7 +102,7 @@ Result<void> check_extra_arguments(const std::vector<std::string>& extra) {
                            "extraArgs");
     }
     const auto quota = value_of(quota_flag, extra);
-    if (quota && !parse_number<std::int64_t>(*quota))
+    if (quota && !parse_go_integer(*quota))
         return refused(
             "--quota-backend-bytes: \"" + *quota +
                 "\" is not a number of bytes; etcd accepts no units: 4 GiB is 4294967296",

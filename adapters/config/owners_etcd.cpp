@@ -4,8 +4,9 @@
 #include <cctype>
 #include <sstream>
 
-#include "adapters/base/password_file.hpp"
+#include "adapters/base/secret_file.hpp"
 #include "adapters/base/system_ca.hpp"
+#include "adapters/config/etcd_file.hpp"
 #include "adapters/config/yaml_reader.hpp"
 #include "adapters/etcd/url.hpp"
 #include "adapters/json/codec.hpp"
@@ -109,58 +110,14 @@ std::vector<std::string> items_of(const std::string& list) {
     return items;
 }
 
-// The file has the names of the flags, apart from two sections for TLS (etcd's embed/config.go).
-void add_options_of_file(const YAML::Node& map, const std::string& prefix, EtcdOptions& options) {
-    for (const auto& entry : map) {
-        const std::string name = entry.first.Scalar();
-        if (entry.second.IsMap() && name.ends_with("-transport-security"))
-            add_options_of_file(entry.second, name.starts_with("peer-") ? "peer-" : "", options);
-        std::string value = entry.second.IsScalar() ? entry.second.Scalar() : "";
-        if (entry.second.IsSequence())
-            for (const YAML::Node& item : entry.second)
-                value += (value.empty() ? "" : ",") + item.Scalar();
-        if (!value.empty()) options[prefix + name] = value;
-    }
-}
-
-// The library would drop the quotes of "1", and etcd would then get a number.
-void emit_with_quotes(const YAML::Node& node, YAML::Emitter& out) {
-    if (node.IsMap()) {
-        out << YAML::BeginMap;
-        for (const auto& entry : node)
-            emit_with_quotes(entry.second, out << YAML::Key << entry.first.Scalar() << YAML::Value);
-        out << YAML::EndMap;
-    } else if (node.IsSequence()) {
-        out << YAML::BeginSeq;
-        for (const YAML::Node& item : node)
-            emit_with_quotes(item, out);
-        out << YAML::EndSeq;
-    } else if (node.Tag() == "!") {
-        out << YAML::DoubleQuoted << node.Scalar();
-    } else {
-        out << node;
-    }
-}
-
-std::string changed_file(YAML::Node file, const EtcdOptions& options, const EtcdOptions& changes) {
-    for (const auto& [name, value] : options)
-        if (name.starts_with(discovery_prefix)) file.remove(name);
-    for (const auto& [name, value] : changes) {
-        YAML::Node node = name == "log-outputs" ? YAML::Node(items_of(value)) : YAML::Node(value);
-        if (name == "name" || name.starts_with("initial-")) node.SetTag("!");
-        file.remove(name);
-        file[name] = node;
-    }
-    YAML::Emitter out;
-    emit_with_quotes(file, out);
-    return std::string(out.c_str()) + "\n";
-}
-
-// The agent reads why etcd has ended from its standard error. Files of the owner stay.
+// The agent reads why etcd has ended from its standard error. Files of the owner stay. With the
+// journal, etcd writes nowhere else, or does not start (etcd's embed/config_logging.go).
 std::string with_standard_error(const std::string& outputs) {
     std::string kept;
     for (const std::string& output : items_of(outputs))
-        if (output != "default" && output != "stdout" && output != "stderr") kept += output + ",";
+        if (output != "default" && output != "stdout" && output != "stderr" &&
+            output != "systemd/journal")
+            kept += output + ",";
     return kept + "stderr";
 }
 
@@ -209,8 +166,7 @@ Result<OwnersEtcd> OwnersEtcd::of(OwnersStart start) {
         const YAML::Node file = QUORATE_TRY(load_yaml(*text, etcd.config_file_.native()));
         if (!file.IsMap()) return refused("holds no options of etcd", etcd.config_file_);
         etcd.config_text_ = *text;
-        etcd.options_.clear();
-        add_options_of_file(file, "", etcd.options_);
+        etcd.options_ = options_of_etcd_file(file);
     }
     QUORATE_TRY(etcd.find_keys());
     return etcd;
@@ -249,8 +205,7 @@ std::string OwnersEtcd::option(const std::string& name, const std::string& other
 
 bool is_on(const EtcdOptions& options, const std::string& name) {
     const auto found = options.find(name);
-    const std::string value = found == options.end() ? "" : found->second;
-    return !value.empty() && value.find_first_of("fFnN0") != 0 && value != "off";
+    return found != options.end() && is_word_for_true(found->second);
 }
 
 std::filesystem::path OwnersEtcd::path_of(const std::string& name) const {
@@ -326,8 +281,12 @@ Result<void> OwnersEtcd::check_has_tls(const ReplicaAddress& member) const {
 
 Result<OwnersEtcd::Launch> OwnersEtcd::launch(EtcdOptions changes,
                                               const std::filesystem::path& config_copy) const {
-    if (changes.contains("log-outputs") || !option("log-outputs").empty())
-        changes["log-outputs"] = with_standard_error(option("log-outputs"));
+    // Only a change that names a file replaces the owner's files.
+    if (changes.contains("log-outputs") || !option("log-outputs").empty()) {
+        std::string& outputs = changes["log-outputs"];
+        outputs = with_standard_error(outputs);
+        if (outputs == "stderr") outputs = with_standard_error(option("log-outputs"));
+    }
     std::erase_if(changes, [&](const auto& one) { return option(one.first) == one.second; });
     // etcd ends at once when a variable and a flag name the same option.
     const auto stays = [&](const std::string& name) {
@@ -343,7 +302,7 @@ Result<OwnersEtcd::Launch> OwnersEtcd::launch(EtcdOptions changes,
     }
     if (!config_file_.empty()) {
         const YAML::Node file = QUORATE_TRY(load_yaml(config_text_, config_file_.native()));
-        launch.config_text = changed_file(file, options_, changes);
+        launch.config_text = changed_etcd_file(file, changes);
         launch.arguments = {"--config-file=" + config_copy.string()};
         return launch;
     }
