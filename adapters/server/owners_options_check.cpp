@@ -9,6 +9,7 @@
 #include "adapters/json/codec.hpp"
 #include "adapters/json/text.hpp"
 #include "adapters/process/classify.hpp"
+#include "adapters/server/owners_trial.hpp"
 
 namespace quorate::servers {
 
@@ -102,22 +103,6 @@ CheckOutcome needs_a_start(const std::string& what, const std::string& unit) {
                              unit});
 }
 
-// etcd checks its options, and then ends at a data directory that cannot exist. Empty: it has
-// nothing against them.
-Result<std::string> complaint_of(const agent::OwnersEtcd& etcd,
-                                 const std::filesystem::path& config_copy) {
-    auto launch = QUORATE_TRY(
-        etcd.launch({{"data-dir", "/dev/null/none"}, {"log-outputs", "stderr"}}, config_copy));
-    if (!launch.config_text.empty()) QUORATE_TRY(replace_file(config_copy, launch.config_text));
-    const std::string& program = etcd.start().command.front();
-    launch.arguments.insert(launch.arguments.begin(), program);
-    const auto output = output_of(
-        {.command = launch.arguments, .variables = launch.environment, .inherits_variables = false},
-        seconds(20));
-    if (!output || output->empty()) return unavailable("could not try its new options", program);
-    return process::complaint_in(*output);
-}
-
 CheckOutcome try_options(const UnitStart& first, agent::OwnersStart start, const Paths& files,
                          const std::filesystem::path& config_copy) {
     std::string names;
@@ -136,7 +121,7 @@ CheckOutcome try_options(const UnitStart& first, agent::OwnersStart start, const
                      ", not in " + first.data_directory.string());
     for (const std::filesystem::path& file : next->certificate_files())
         if (!present(file)) return fails("a start would not find " + file.string());
-    const auto complaint = complaint_of(*next, config_copy);
+    const auto complaint = complaint_of(*next, {{"log-outputs", "stderr"}}, config_copy);
     if (!complaint) return check_is_unknown(complaint.error());
     if (!complaint->empty()) return fails("etcd rejects them: " + *complaint);
     for (const std::string name : {"listen-client-urls", "listen-peer-urls", "wal-dir"})
@@ -146,6 +131,21 @@ CheckOutcome try_options(const UnitStart& first, agent::OwnersStart start, const
 }
 
 }  // namespace
+
+// etcd checks its options, and then ends at a data directory that cannot exist.
+Result<std::string> complaint_of(const agent::OwnersEtcd& etcd, agent::EtcdOptions changes,
+                                 const std::filesystem::path& config_copy) {
+    changes["data-dir"] = "/dev/null/none";
+    auto launch = QUORATE_TRY(etcd.launch(std::move(changes), config_copy));
+    if (!launch.config_text.empty()) QUORATE_TRY(replace_file(config_copy, launch.config_text));
+    const std::string& program = etcd.start().command.front();
+    launch.arguments.insert(launch.arguments.begin(), program);
+    const auto output = output_of(
+        {.command = launch.arguments, .variables = launch.environment, .inherits_variables = false},
+        seconds(20));
+    if (!output || output->empty()) return unavailable("could not try its new options", program);
+    return process::complaint_in(*output);
+}
 
 Result<void> OwnersOptionsCheck::note_start(const agent::OwnersEtcd& starting) const {
     const std::string& unit = starting.start().unit;

@@ -8,6 +8,7 @@
 #include <sstream>
 
 #include "adapters/base/address.hpp"
+#include "adapters/base/scratch.hpp"
 #include "adapters/base/wording.hpp"
 #include "adapters/checkup/survey.hpp"
 #include "adapters/disk/examine.hpp"
@@ -19,6 +20,7 @@
 #include "adapters/process/etcd_binary.hpp"
 #include "adapters/server/adopting.hpp"
 #include "adapters/server/directory.hpp"
+#include "adapters/server/owners_trial.hpp"
 #include "adapters/server/server.hpp"
 #include "core/base/mix.hpp"
 #include "core/rules/adoption.hpp"
@@ -58,6 +60,29 @@ Result<void> check_cluster(const AdoptionPlan& plan, const backup::ServingMember
     if (const auto refusal = checkup::refusal_to_adopt(input))
         return refused(refusal->evidence + "; " + refusal->next_step, plan.etcd.start().unit);
     return {};
+}
+
+// The member is stopped before its agent starts it for the first time, so etcd must accept what the
+// agent changes. The trial ends with a fatal line, which does not belong into the owner's log.
+Result<void> try_start_by_agent(const AdoptionPlan& plan) {
+    std::error_code error;  // the first use names the cause
+    const Scratch folder(scratch_path(std::filesystem::temp_directory_path(error), "trial"));
+    QUORATE_TRY(make_directory(folder.path()));
+    const Version version = QUORATE_TRY(process::find_etcd(plan.etcd.start().command[0])).version;
+    const ReplicaAddress& own = plan.members[plan.self.value];
+    agent::EtcdOptions changes = agent::options_in(log_flags_for(version));
+    changes["log-outputs"] = folder / "etcd.log";
+    changes["name"] = own.name;
+    changes["initial-advertise-peer-urls"] = own.peer_url;
+    changes["initial-cluster"] = own.name + "=" + own.peer_url;
+    changes["initial-cluster-state"] = "existing";
+    const std::string complaint =
+        QUORATE_TRY(servers::complaint_of(plan.etcd, changes, folder / "etcd.yaml"));
+    if (complaint.empty()) return {};
+    const std::filesystem::path& file = plan.etcd.config_file();
+    return refused("etcd would reject its options at the start by Quorate: " + complaint +
+                       "; correct them, and restart etcd",
+                   file.empty() ? plan.etcd.start().unit : file.string());
 }
 
 // Clients know the machine by this address, unless they are on it too.
@@ -235,6 +260,7 @@ Result<AdoptionPlan> plan_adoption(const EtcdUnit& unit, const agent::OwnersAcce
         plan.members.push_back({member.listed.name, member.listed.peer_urls[0], member.client_url});
     for (const ReplicaAddress& member : plan.members)
         QUORATE_TRY(plan.etcd.check_has_tls(member));
+    QUORATE_TRY(try_start_by_agent(plan));
     plan.token = checkup::adoption_token(plan.cluster);
     if (unit.replaces_pod()) {
         // The new server would leave at once, with the manifest moved away.
