@@ -3,6 +3,7 @@
 #include <grpcpp/create_channel.h>
 #include <grpcpp/generic/generic_stub.h>
 #include <grpcpp/security/credentials.h>
+#include <openssl/ssl.h>
 
 #include <algorithm>
 #include <chrono>
@@ -57,9 +58,20 @@ Result<std::string> read_pem(const std::filesystem::path& path) {
     return std::move(*text);
 }
 
+// gRPC 1.51 offers only the curve P-256 (tsi/ssl_transport_security.cc populate_ssl_context), and
+// in TLS 1.2 a certificate must be on an offered curve. gRPC has no option for that, but OpenSSL
+// calls this function for each new connection. gRPC's connections are those with a highest version.
+void offer_all_curves(void* connection, void*, CRYPTO_EX_DATA*, int, long, void*) {
+    SSL* const tls = static_cast<SSL*>(connection);
+    if (SSL_get_max_proto_version(tls) == TLS1_3_VERSION)
+        SSL_ctrl(tls, SSL_CTRL_SET_GROUPS_LIST, 0, const_cast<char*>("P-256:P-384:P-521"));
+}
+
 Result<std::shared_ptr<grpc::ChannelCredentials>> credentials(const Url& url,
                                                               const std::optional<Tls>& tls) {
     if (!url.tls) return grpc::InsecureChannelCredentials();
+    [[maybe_unused]] static const int registered_once =
+        SSL_get_ex_new_index(0, nullptr, offer_all_curves, nullptr, nullptr);
     grpc::SslCredentialsOptions options;
     options.pem_root_certs = QUORATE_TRY(read_pem(tls->ca));
     if (!tls->cert.empty()) {
