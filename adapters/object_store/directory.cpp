@@ -116,9 +116,9 @@ Result<std::unique_ptr<ObjectStore>> open_directory(const std::string& url) {
         return refused("needs an absolute path, such as file:///backup", url);
     std::error_code error;
     if (!fs::is_directory(path, error))
-        return refused(fs::exists(path, error)
-                           ? "is not a directory"
-                           : "does not exist; create it, or mount the disk for it first",
+        return refused(fs::exists(path, error) ? "is not a directory"
+                                               : "does not exist; correct the path, or mount its "
+                                                 "disk; only a new backup needs a mkdir first",
                        path);
     return std::make_unique<Directory>(fs::absolute(path));
 }

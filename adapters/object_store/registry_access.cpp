@@ -3,6 +3,7 @@
 #include "adapters/base/address.hpp"
 #include "adapters/base/base64.hpp"
 #include "adapters/base/files.hpp"
+#include "adapters/base/typed_text.hpp"
 #include "adapters/base/url.hpp"
 #include "adapters/json/field.hpp"
 #include "adapters/json/reader.hpp"
@@ -41,7 +42,8 @@ Result<Json> read_docker_config(const Variables& variables) {
     if (file.empty())
         file = variables.get("DOCKER_CONFIG", variables.get("HOME") + "/.docker") + "/config.json";
     const auto text = QUORATE_TRY(read_file(file));
-    Json config = parse_json(text.value_or("{}"));
+    // docker takes an empty file for one without logins (docker/cli configfile.LoadFromReader).
+    Json config = parse_json(text && !trimmed(*text).empty() ? *text : "{}");
     if (!config.is_object()) return refused("is not JSON; repair it, or log in again", file);
     return Result<Json>(std::in_place, std::move(config));
 }
@@ -93,15 +95,17 @@ Result<RegistryAccess> find_registry_access(const std::string& host) {
 Result<std::string> find_registry_login(const std::string& host) {
     const auto variables = QUORATE_TRY(Variables::read());
     const auto config = QUORATE_TRY(read_docker_config(variables));
-    if (const Json helper = entry_for(field(config, "/credHelpers"), host); helper.is_string())
-        return ask_helper(helper.get<std::string>(), host);
+    // An empty name exempts this registry from credsStore.
+    const Json own_helper = entry_for(field(config, "/credHelpers"), host);
+    if (own_helper.is_string() && own_helper != "")
+        return ask_helper(own_helper.get<std::string>(), host);
     const Json entry = entry_for(field(config, "/auths"), host);
     if (!text_field(entry, "/identitytoken").empty()) return identity_token_in("config.json");
     if (const auto login = from_base64(text_field(entry, "/auth")); login && !login->empty())
         return to_base64(*login);
     if (const std::string user = text_field(entry, "/username"); !user.empty())
         return to_base64(user + ":" + text_field(entry, "/password"));
-    const std::string helper = text_field(config, "/credsStore");
+    const std::string helper = own_helper.is_string() ? "" : text_field(config, "/credsStore");
     return helper.empty() ? Result<std::string>("") : ask_helper(helper, host);
 }
 

@@ -274,7 +274,11 @@ std::unexpected<Failure> Bucket::failure_of(const S3Call& call,
                                             const http::Response& answer) const {
     const S3Error error = error_in(answer);
     const std::string where = url_of(call.object);
-    if (error.code == "NoSuchBucket") return refused("the bucket does not exist; create it", name_);
+    if (error.code == "NoSuchBucket")
+        return refused(
+            "the bucket does not exist; correct its name or the endpoint; only a new backup needs "
+            "a new bucket",
+            name_);
     if (error.status == 412 && call.only_if_new) return refused("already exists", where);
     if (is_archived(error))
         return refused("the object is archived; " + advice_for_archived(call, answer), where);

@@ -189,7 +189,9 @@ TEST_P(S3Server, AnUnknownKeyIsNotTakenForAMissingObject) {
 }
 
 TEST_P(S3Server, AMissingBucketIsNamed) {
-    EXPECT_EQ(listing_of("s3://elsewhere"), "elsewhere: the bucket does not exist; create it");
+    EXPECT_EQ(listing_of("s3://elsewhere"),
+              "elsewhere: the bucket does not exist; correct its name or the endpoint; only a new "
+              "backup needs a new bucket");
 }
 
 // For what needs a server's files or its process.
