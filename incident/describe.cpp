@@ -6,6 +6,7 @@
 #include "core/explain.hpp"
 #include "core/facts/evidence.hpp"
 #include "core/rules/migration_mark.hpp"
+#include "incident/reloads.hpp"
 #include "incident/wording.hpp"
 
 namespace quorate::incident {
@@ -30,7 +31,8 @@ std::string member_named(const Facts& facts, MemberId id) {
     return replica ? named(*replica) : "member " + hex(id);
 }
 
-std::string fault_of_exit(const Facts& facts, const ChildExit& exit) {
+std::string fault_of_exit(const State& before, const ChildExit& exit) {
+    const Facts& facts = before.facts;
     const bool scaled_away = facts.desired && facts.settings.self.value >= facts.desired->size();
     if (exit.exit_class == ExitClass::stopped) return {};
     // A removed member may also end with a panic, if it is probed just then.
@@ -42,6 +44,9 @@ std::string fault_of_exit(const Facts& facts, const ChildExit& exit) {
     if (exit.exit_class == ExitClass::killed &&
         exit.last_line.find("lack of memory") != std::string::npos)
         return etcd + " was killed by the kernel for lack of memory";
+    // An agent ends a planned stop with SIGKILL if clients keep their streams open.
+    if (exit.exit_class == ExitClass::killed && before.process.phase == ProcessPhase::draining)
+        return {};
     if (exit.signal != 0) return etcd + " was killed by signal " + std::to_string(exit.signal);
     return etcd + " exited with status " + std::to_string(exit.status) + " (" +
            (exit.exit_class == ExitClass::unknown ? "cause unknown" : spelled(exit.exit_class)) +
@@ -91,7 +96,7 @@ std::string fault_of_volume(const State& before, const Event& event, const Decis
 std::string fault_observed(const State& before, const Observation& seen) {
     const Facts& facts = before.facts;
     if (const auto* exited = std::get_if<EtcdExited>(&seen))
-        return fault_of_exit(facts, exited->exit);
+        return fault_of_exit(before, exited->exit);
     if (const auto* probed = std::get_if<ReplicaProbed>(&seen))
         return fault_of_probe(facts, probed->status);
     if (const auto* ended = std::get_if<CommandEnded>(&seen))
@@ -100,8 +105,7 @@ std::string fault_observed(const State& before, const Observation& seen) {
         record != nullptr && !record->unreadable.empty() && facts.record_unreadable.empty())
         return named(facts.settings.self) + " could not read the cluster record";
     if (std::holds_alternative<AgentStarted>(seen) && before.seq != EventSeq{} && !before.exiting)
-        return "the agent of " + named(facts.settings.self) +
-               " restarted after a crash, a power cut or a reload";
+        return title_of_abrupt_restart(facts.settings.self);
     return {};
 }
 

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "incident/account.hpp"
+#include "incident/reloads.hpp"
 #include "tests/support/memory_journal.hpp"
 
 namespace quorate::incident {
@@ -271,6 +272,25 @@ TEST_F(Summary, TheTimeAfterACrashIsUnknown) {
     start(0, 15);
     EXPECT_SAYS("restarted after a crash, a power cut or a reload");
     EXPECT_SAYS("quorum is unknown for 5.0 s from 00:00:10.");
+}
+
+TEST_F(Summary, AReloadIsNoFaultButALaterCrashIs) {
+    begin(1);
+    start(0, 11);
+    start(0, 15);
+    Incident incident = incident_of(accounts);
+    note_reload(incident, Ordinal{0}, Instant{} + seconds(10));
+    EXPECT_EQ(summary_of(incident)[1], "The journals show 1 fault: " +
+                                           title_of_abrupt_restart(Ordinal{0}) + " at 00:00:15.");
+}
+
+TEST_F(Summary, AKillThatEndsAPlannedStopIsNoFault) {
+    begin(1);
+    Decision stop = issuing(StopEtcd{});
+    stop.hits.front().to = static_cast<std::uint8_t>(ProcessPhase::draining);
+    see(0, 10, StopRequested{}, stop);
+    see(0, 11, killed);
+    EXPECT_SAYS("The journals show no fault.");
 }
 
 TEST_F(Summary, TheTimeInWhichAnAgentHangsIsUnknown) {

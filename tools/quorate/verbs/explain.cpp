@@ -5,11 +5,13 @@
 
 #include <nlohmann/json.hpp>
 
+#include "adapters/base/typed_time.hpp"
+#include "adapters/base/utc_stamp.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/questions/records.hpp"
-#include "tools/cli/duration.hpp"
 #include "tools/cli/replica_names.hpp"
 #include "tools/cli/wrap.hpp"
+#include "tools/quorate/history/reloads.hpp"
 #include "tools/quorate/print/live_frame.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/print/terminal.hpp"
@@ -28,7 +30,7 @@ struct ExplainArguments : TargetArguments {
 
     std::string journal;
     questions::Decisions query;
-    Duration period;  // of --since
+    std::string since_text;
     std::optional<Instant> since;
 };
 
@@ -50,7 +52,7 @@ bool print_events(const incident::Incident& incident, const ReplicaDecisions& de
 // Prints the last ones, oldest first. The main ones come as a summary and the events of their time,
 // for which `read` adds the journals. False: they were printed for a program.
 bool print_decisions(ReplicaDecisions all, const ExplainArguments& arguments,
-                     const std::function<void(Accounts&)>& read) {
+                     const std::function<incident::Incident(Accounts&)>& read) {
     const questions::Decisions& query = arguments.query;
     std::ranges::stable_sort(all, {}, [](const ReplicaDecision& one) { return one.decision.at; });
     std::erase_if(all, [&](const auto& one) { return one.decision.at < arguments.since; });
@@ -65,8 +67,7 @@ bool print_decisions(ReplicaDecisions all, const ExplainArguments& arguments,
     bool is_brief = false;
     if (are_main && !all.empty()) {
         Accounts accounts{arguments.since.value_or(all.front().decision.at)};
-        read(accounts);
-        const incident::Incident incident = accounts.incident();
+        const incident::Incident incident = read(accounts);
         std::cout << render_summary(incident, output_columns()) << "\n";
         // The decisions also cover a journal that could not be read as a whole.
         is_brief =
@@ -76,7 +77,8 @@ bool print_decisions(ReplicaDecisions all, const ExplainArguments& arguments,
         for (const auto& [replica, decision] : all)
             std::cout << render_whole(decision, replica, output_columns());
     if (all.empty() && arguments.since)
-        std::cout << "no such decisions in the last " << arguments.period.text << "\n";
+        std::cout << "no such decisions since " << utc_text(std::max(*arguments.since, Instant{}))
+                  << "\n";
     if (are_main)
         std::cout << (is_brief ? "\nTimes are UTC. For the reasons and the rules, add --verbose.\n"
                                : "\nThese are only the last main decisions; add --last 100 for the "
@@ -93,12 +95,14 @@ Result<void> explain_journal(const ExplainArguments& arguments) {
     print_decisions(decisions, arguments, [&](Accounts& accounts) {
         accounts.name = arguments.journal;
         accounts.read(arguments.journal);
+        return accounts.incident();
     });
     return {};
 }
 
 Result<void> explain(ExplainArguments arguments) {
-    if (arguments.period.is_given()) arguments.since = clock::wall() - arguments.period;
+    if (!arguments.since_text.empty())
+        arguments.since = QUORATE_TRY(parse_past_time(arguments.since_text, clock::wall(), warn));
     if (!arguments.journal.empty()) return explain_journal(arguments);
     const auto target = QUORATE_TRY(find_remote(arguments, Needs::files));
     const questions::Decisions& query = arguments.query;
@@ -123,7 +127,15 @@ Result<void> explain(ExplainArguments arguments) {
         all.insert(all.end(), answer->begin(), answer->end());
         answered.push_back(replica);
     }
-    const auto fetch = [&](Accounts& accounts) { accounts.fetch(*target, answered); };
+    const auto fetch = [&](Accounts& accounts) {
+        accounts.fetch(*target, answered);
+        incident::Incident found = accounts.incident();
+        // A reload is none of the main decisions.
+        if (std::ranges::any_of(found.entries, incident::is_abrupt_restart))
+            for (const auto& reply : ask_each(*target, answered, questions::Decisions{.last = 1}))
+                note_reloads(reply.answer.value_or(ReplicaDecisions()), found);
+        return found;
+    };
     if (print_decisions(std::move(all), arguments, fetch) && !query.event)
         std::cout << with_names(target->causes_outside()) << std::flush;
     if (const std::string caveat = replica_names().caveat; !caveat.empty()) warn(caveat);
@@ -141,7 +153,7 @@ Verb add_explain_verb(const Verb& program, const std::shared_ptr<ExplainArgument
                     "show this many decisions of all kinds, with their reasons and rules")
         .in_range(1, 100'000);
     verb.add_option("--event", arguments->query.event, "show only this event").excludes({"--last"});
-    verb.add_option("--since", arguments->period, "only events newer than this, such as 2h")
+    verb.add_option("--since", arguments->since_text, "only events newer than this, such as 2h")
         .excludes({"--event"});
     verb.add_flag("-v,--verbose", arguments->format.is_verbose,
                   "show the last 40 main decisions, with their reasons and rules");

@@ -4,13 +4,14 @@
 #include <iostream>
 
 #include "adapters/base/files.hpp"
+#include "adapters/base/typed_time.hpp"
 #include "adapters/clock/clock.hpp"
 #include "adapters/questions/records.hpp"
 #include "adapters/server/directory.hpp"
 #include "replay/timeline.hpp"
-#include "tools/cli/duration.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/cli/replica_names.hpp"
+#include "tools/quorate/history/reloads.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/places/local.hpp"
 #include "tools/quorate/print/terminal.hpp"
@@ -28,7 +29,7 @@ struct ReportArguments {
     std::shared_ptr<Locator> locator;
     std::vector<std::string> paths;
     std::string dir;
-    Duration since;
+    std::string since;
     std::string file = "incident.html";
 };
 
@@ -127,10 +128,12 @@ Result<void> write_incident(const ReportArguments& arguments,
         return bad_input(arguments.file +
                          ": is not a regular file; use --to - to write the page to stdout");
     ReportSources sources;
-    if (arguments.since.is_given()) sources.accounts.since = clock::wall() - arguments.since;
+    if (!arguments.since.empty())
+        sources.accounts.since = QUORATE_TRY(parse_past_time(arguments.since, clock::wall(), warn));
     QUORATE_TRY(read_accounts(arguments, sources));
     incident::Incident found = sources.accounts.incident();
     if (found.events == 0) return fail_without_events(sources.accounts);
+    note_reloads(sources.steps, found);
     add_steps(sources.steps, found);
     const ReplicaNames names = replica_names();
     if (!names.caveat.empty()) found.notes.push_back(names.caveat);
