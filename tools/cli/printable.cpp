@@ -49,7 +49,9 @@ class Filter final : public std::streambuf {
 
     bool write(std::string_view piece) {
         erase_transient_line();
-        const std::string text = printable_.next(piece);
+        std::string text = printable_.next(piece);
+        // Only the live view has colours, and it uses no stream. So these are in others' text.
+        std::ranges::replace(text, escape, '?');
         const auto size = static_cast<std::streamsize>(text.size());
         return target_->sputn(text.data(), size) == size;
     }

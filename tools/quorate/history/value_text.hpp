@@ -5,6 +5,8 @@
 #include <string_view>
 #include <vector>
 
+#include "tools/quorate/print/key_text.hpp"
+
 namespace quorate::cli {
 
 // JSON is indented, and a Kubernetes object in protobuf is shown by the numbers of its fields. In
@@ -14,8 +16,5 @@ std::vector<std::string> lines_of_value(std::string_view value);
 // The lines that differ, with "-" or "+", and three lines around them. Empty: none differs.
 std::string render_difference(const std::vector<std::string>& before,
                               const std::vector<std::string>& after);
-
-// As one word for bash, also if the key is no text.
-std::string key_as_word(const std::string& key);
 
 }  // namespace quorate::cli

@@ -1,10 +1,10 @@
 #include "tools/quorate/print/restore_changes.hpp"
 
-#include <algorithm>
 #include <nlohmann/json.hpp>
 #include <vector>
 
 #include "core/base/names.hpp"
+#include "tools/quorate/print/key_text.hpp"
 #include "tools/quorate/print/render.hpp"
 
 namespace quorate::cli {
@@ -12,14 +12,6 @@ namespace {
 
 using revisions::KeyChange;
 using revisions::UserChange;
-
-// Clients choose the names, and a line end in one could pass for a line of the plan.
-std::string name_in_plan(const std::string& name) {
-    constexpr std::size_t shown_max = 200;
-    std::string shown = name.substr(0, shown_max);
-    std::ranges::replace(shown, '\n', '?');
-    return name.size() > shown_max ? shown + "..." : shown;
-}
 
 const char* fate_in_words(KeyChange::What what) {
     return what == KeyChange::What::lost   ? "will be deleted"
@@ -31,12 +23,12 @@ std::string render_counts(const revisions::Comparison& changes) {
     std::vector<std::vector<std::string>> rows{
         {"KIND OR PREFIX", "WILL BE DELETED", "WILL RETURN", "WILL BE REVERTED"}};
     for (const auto& [kind, of] : changes.by_kind)
-        rows.push_back({name_in_plan(kind), std::to_string(of.lost), std::to_string(of.back),
+        rows.push_back({shown_name(kind), std::to_string(of.lost), std::to_string(of.back),
                         std::to_string(of.older)});
     std::string text = render_table(rows);
     if (changes.other_keys.count > changes.other_keys.first.size()) return text;
     for (const KeyChange& one : changes.other_keys.first)
-        text += "key " + name_in_plan(one.key) + " " + fate_in_words(one.what) + "\n";
+        text += "key " + shown_name(one.key) + " " + fate_in_words(one.what) + "\n";
     return text;
 }
 
@@ -46,7 +38,7 @@ std::string render_locks(const revisions::KeyChanges& locks) {
         "These keys have a lease and may be locks, which would go back to a former holder. Pause "
         "their clients first, for example with patronictl pause:\n";
     for (const KeyChange& one : locks.first)
-        text += "  " + name_in_plan(one.key) + " " + fate_in_words(one.what) + "\n";
+        text += "  " + shown_name(one.key) + " " + fate_in_words(one.what) + "\n";
     if (locks.count > locks.first.size())
         text += "  and " + std::to_string(locks.count - locks.first.size()) + " more\n";
     return text;
@@ -54,7 +46,7 @@ std::string render_locks(const revisions::KeyChanges& locks) {
 
 std::string render_user(const UserChange& change) {
     const std::string subject = "etcd " + std::string(name_of_enumerator(change.of)) + " \"" +
-                                name_in_plan(change.name) + "\" ";
+                                shown_name(change.name) + "\" ";
     if (change.what == UserChange::What::lost) return subject + "will be deleted\n";
     if (change.what == UserChange::What::back) return subject + "will return\n";
     return subject + "will get back its earlier " + std::string(name_of_enumerator(change.what)) +
@@ -82,12 +74,13 @@ std::string render(const revisions::Comparison& changes) {
                                                 : "no keys will change\n";
     text += users + render_locks(changes.locks);
     for (const std::string& key : changes.encrypted_by)
-        text += "the API server needs its encryption key for this snapshot: " + key + "\n";
+        text +=
+            "the API server needs its encryption key for this snapshot: " + shown_name(key) + "\n";
     for (const std::string& token : changes.k3s_tokens)
         text +=
             "a k3s or rke2 server needs the token that was in use when the snapshot was taken: the "
             "SHA-256 of the token's password begins with " +
-            token + "\n";
+            shown_name(token) + "\n";
     return text;
 }
 

@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 #include <ranges>
 
+#include "adapters/base/base64.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/opened_files.hpp"
 #include "adapters/base/scratch.hpp"
@@ -18,6 +19,7 @@
 #include "adapters/revisions/partial_restore.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/accept_loss.hpp"
+#include "tools/quorate/print/key_text.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/agents.hpp"
 #include "tools/quorate/restore/await_backup.hpp"
@@ -45,8 +47,8 @@ const char* selection_option(KeySelection::Kind kind) {
 
 std::string selection_text(const PartialRestoreArguments& arguments) {
     return selection_option(arguments.selection->kind) +
-           (" " + as_word(arguments.selection->name)) +
-           (arguments.kube_prefix ? " --kube-prefix " + as_word(*arguments.kube_prefix) : "");
+           (" " + key_as_word(arguments.selection->name)) +
+           (arguments.kube_prefix ? " --kube-prefix " + key_as_word(*arguments.kube_prefix) : "");
 }
 
 struct KeyStepWords {
@@ -184,7 +186,7 @@ Result<FetchedKeys> fetch_keys(const PartialRestoreArguments& arguments, const S
         roots.note(
             key_of_kube_namespace(kube_root_of_prefix(*arguments.kube_prefix), "kube-system"));
     else
-        roots = QUORATE_TRY(with_cause(FailureCause::snapshot, revisions::read_kube_roots(db)));
+        roots = preview.kube_roots;
     KeySelection selection = *arguments.selection;
     if (selection.kind == KeySelection::Kind::kube_namespace)
         selection.kube_root = QUORATE_TRY(only_kube_root(roots));
@@ -271,19 +273,22 @@ std::unexpected<Failure> fail_while_terminating(const std::string& name) {
             "again when it is gone (kubectl describe namespace shows what it waits for)");
 }
 
+// A string of JSON holds only UTF-8.
+nlohmann::json json_of_bytes(const std::string& bytes) {
+    return is_utf8(bytes) ? nlohmann::json(bytes) : nlohmann::json{{"base64", to_base64(bytes)}};
+}
+
+std::optional<std::string> bytes_in_json(const nlohmann::json& json) {
+    if (json.is_string()) return json.get<std::string>();
+    if (!json.contains("base64") || !json["base64"].is_string()) return std::nullopt;
+    return from_base64(json["base64"].get<std::string>());
+}
+
 fs::path selection_file(const machine::Layout& layout) {
     return layout.cluster() / "restore-selection.json";
 }
 
 }  // namespace
-
-std::string escaped_key(std::string_view key) {
-    std::string text;
-    for (const char byte : key)
-        text += byte >= ' ' && byte <= '~' && byte != '\\' ? std::string(1, byte)
-                                                           : "\\x" + hex_of({&byte, 1});
-    return text;
-}
 
 std::string render_key_steps(const PartialRestorePlan& keys) {
     std::string text;
@@ -498,10 +503,11 @@ bool is_partial_restore(const RestorePlan& plan) {
 
 Result<void> write_selection(const machine::Layout& layout,
                              const PartialRestoreArguments& arguments) {
-    nlohmann::json json = {{selection_option(arguments.selection->kind), arguments.selection->name},
-                           {"--overwrite", arguments.overwrite},
-                           {"--exact", arguments.exact}};
-    if (arguments.kube_prefix) json["--kube-prefix"] = *arguments.kube_prefix;
+    nlohmann::json json = {
+        {selection_option(arguments.selection->kind), json_of_bytes(arguments.selection->name)},
+        {"--overwrite", arguments.overwrite},
+        {"--exact", arguments.exact}};
+    if (arguments.kube_prefix) json["--kube-prefix"] = json_of_bytes(*arguments.kube_prefix);
     return replace_file(selection_file(layout), json_lines(json) + "\n");
 }
 
@@ -509,12 +515,11 @@ Result<PartialRestoreArguments> read_selection(const machine::Layout& layout) {
     const auto text = QUORATE_TRY(read_file(selection_file(layout)));
     nlohmann::json json = json_in(text.value_or(""));
     for (const KeySelection::Kind kind : selection_kinds) {
-        if (!json.is_object() || !json[selection_option(kind)].is_string()) continue;
-        PartialRestoreArguments arguments{
-            KeySelection{kind, json[selection_option(kind)].get<std::string>()},
-            json["--overwrite"] == true};
-        if (json["--kube-prefix"].is_string())
-            arguments.kube_prefix = json["--kube-prefix"].get<std::string>();
+        const auto name =
+            json.is_object() ? bytes_in_json(json[selection_option(kind)]) : std::nullopt;
+        if (!name) continue;
+        PartialRestoreArguments arguments{KeySelection{kind, *name}, json["--overwrite"] == true};
+        arguments.kube_prefix = bytes_in_json(json["--kube-prefix"]);
         arguments.exact = json["--exact"] == true;
         if (check_partial_restore_options(arguments)) return arguments;
     }

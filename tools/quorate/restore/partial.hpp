@@ -10,6 +10,7 @@
 #include "core/rules/backup/partial_restore.hpp"
 #include "tools/cli/command_line.hpp"
 #include "tools/cli/failure.hpp"
+#include "tools/quorate/print/key_text.hpp"
 #include "tools/quorate/remote/member.hpp"
 #include "tools/quorate/restore/plan.hpp"
 
@@ -22,8 +23,6 @@ struct PartialRestoreArguments {
     bool exact = false;  // the prefix becomes as it was, so later keys are deleted
 };
 
-// A key is any bytes. Those that are not printable ASCII, and the backslash, become \xNN.
-std::string escaped_key(std::string_view key);
 // A line for each key that differs from its saved value, and the number of the others.
 std::string render_key_steps(const PartialRestorePlan& keys);
 

@@ -74,6 +74,11 @@ Result<RestorePlan> read_restore_plan(const machine::Layout& layout) {
 }
 
 Result<void> write_restore_plan(const machine::Layout& layout, const RestorePlan& plan) {
+    // The plan is saved as JSON, and would name another file.
+    for (const std::string& path : {plan.source.place, std::string(plan.source.private_key)})
+        if (!is_utf8(path))
+            return failure_of(FailureCause::input, "is not UTF-8; rename it, or give a link to it",
+                              path);
     const WrittenPlan written{plan, words_of(plan.source.accepted_losses),
                               backup::to_json(plan.source.ancestry)};
     return replace_file(file_in(layout), json_lines(encoded(written)) + "\n");

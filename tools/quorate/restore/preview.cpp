@@ -10,6 +10,7 @@
 #include "adapters/clock/clock.hpp"
 #include "adapters/seed/staged_source.hpp"
 #include "core/rules/revision_jump.hpp"
+#include "tools/quorate/print/key_text.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/print/restore_changes.hpp"
 #include "tools/quorate/remote/agents.hpp"
@@ -51,9 +52,19 @@ std::string origin_in_words(const RestorePreview& preview) {
     const char* const whose = preview.other.value.empty()       ? "this cluster"
                               : owner.name == source.asker.name ? "an earlier cluster of this name"
                                                                 : "another cluster";
-    return "This backup is of " + std::string(whose) + ", " + owner.name + " (id " +
+    return "This backup is of " + std::string(whose) + ", " + shown_name(owner.name) + " (id " +
            owner.lineage.value.substr(0, 8) + ", timeline " + timeline_text(owner.timeline) +
            ").\n" + signature_in_words(owner, source) + ".\n";
+}
+
+// Today's data may have objects of Kubernetes although the snapshot has none.
+bool concerns_kubernetes(const RestorePreview& preview) {
+    if (!preview.kube_roots.found().empty()) return true;
+    if (!preview.changes) return false;
+    std::uint64_t changed = 0;
+    for (const auto& [kind, of] : preview.changes->by_kind)
+        changed += of.lost + of.back + of.older;
+    return changed > preview.changes->other_keys.count;
 }
 
 }  // namespace
@@ -69,6 +80,8 @@ Result<RestorePreview> preview_restore(const Source& source, const ServingMember
         with_cause(FailureCause::snapshot, revisions::read_content(folder / "snapshot.db")));
     RestorePreview preview;
     preview.read = clock::since_boot() - began;
+    preview.kube_roots = QUORATE_TRY(
+        with_cause(FailureCause::snapshot, revisions::read_kube_roots(folder / "snapshot.db")));
     preview.at = fetched->at;
     preview.content = content;
     preview.losses = fetched->losses;
@@ -119,7 +132,7 @@ Result<RestorePreview> preview_restore(const Source& source, const ServingMember
 
 std::string render(const RestorePreview& preview, const std::string& apply) {
     const auto& [plan, content, changes, other, at, read, copied, takes, losses, auth,
-                 restarts_control_plane] = preview;
+                 restarts_control_plane, kube_roots] = preview;
     std::string given_up = auth == AuthStep::admit_agents ? agent::admission_in_words() + "\n" : "";
     if (plan.without_quorum)
         given_up +=
@@ -149,8 +162,10 @@ std::string render(const RestorePreview& preview, const std::string& apply) {
                   "that is ready. If this state is from before the adoption, run sudo quorate "
                   "adopt "
                   "apply afterwards.\n"
-                : ". Stop API servers before the restore and start them afterwards: they cache "
-                  "objects in memory.\n") +
+            : concerns_kubernetes(preview)
+                ? ". Stop API servers before the restore and start them afterwards: they cache "
+                  "objects in memory.\n"
+                : ".\n") +
            (changes ? "To bring back only some keys and keep all others, plan with --key or "
                       "--prefix.\n"
                     : "") +
@@ -159,7 +174,7 @@ std::string render(const RestorePreview& preview, const std::string& apply) {
 
 Json json_of(const RestorePreview& preview) {
     const auto& [plan, content, changes, other, at, read, copied, takes, losses, auth,
-                 restarts_control_plane] = preview;
+                 restarts_control_plane, kube_roots] = preview;
     Json json = {{"snapshot", plan.name},
                  {"revision", content.revision.value},
                  {"keys", content.keys},

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "adapters/revisions/content.hpp"
+#include "adapters/revisions/kube_roots.hpp"
 #include "tools/cli/failure.hpp"
 #include "tools/quorate/remote/member.hpp"
 #include "tools/quorate/restore/plan.hpp"
@@ -31,6 +32,7 @@ struct RestorePreview {
     std::vector<Loss> losses;          // each needs consent
     AuthStep auth = AuthStep::keep;
     bool restarts_control_plane = false;
+    KubeRoots kube_roots;  // of the snapshot
 };
 
 // Writes the snapshot to `folder`/snapshot.db. `member`: serves today's data; null: none does.

@@ -16,6 +16,7 @@
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/migration/report.hpp"
 #include "tools/quorate/places/local.hpp"
+#include "tools/quorate/print/key_text.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/agents.hpp"
 #include "tools/quorate/remote/member.hpp"
@@ -42,8 +43,10 @@ Result<void> back_to_kine(const std::filesystem::path& copy, const std::string& 
     const auto written = QUORATE_TRY(revisions::write_kine(copy, output.path()));
     QUORATE_TRY(output.deliver());
     print_written(to, written.keys, written.revision, "kine with SQLite");
-    for (const std::string& key : written.renumbered)
-        warn(key + " has a new revision, because another key had the same revision");
+    if (!written.renumbered.empty())
+        warn(render_keys(written.renumbered.size()) + ", such as " +
+             shown_name(written.renumbered.front()) +
+             ", got a new revision: kine cannot give one revision to several keys");
     return {};
 }
 
