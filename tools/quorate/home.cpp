@@ -89,10 +89,9 @@ std::unexpected<Failure> is_down(std::string what, std::string where) {
 std::unexpected<Failure> not_rejoined(const machine::Layout& layout) {
     const auto adopted = adopted_units().value_or(std::vector<std::string>());
     return unavailable(
-        "is empty: this server has not joined again yet; if its disk is not mounted, mount it. See "
-        "systemctl status " +
-            (adopted.empty() ? std::string("quorate. ") + servers::all_disks_lost_step
-                             : adopted.front()),
+        "is empty: this server has not joined again yet; if its disk is not mounted, mount it. For "
+        "what it waits for, see systemctl status " +
+            (adopted.empty() ? std::string("quorate") : adopted.front()),
         layout.root());
 }
 
@@ -165,6 +164,12 @@ Result<void> must_be_home(const machine::Layout& layout) {
         return bad_input("no Quorate cluster found; this machine has the etcd of " + other->name +
                              ", for which " + other->way_to_quorate,
                          layout.home());
+    if (installed_dir().empty() && normal_path(layout.home()) == normal_path(working_dir))
+        return bad_input(
+            "no Quorate cluster found; to make this machine a server, see quorate server install "
+            "--help; for an etcd that systemd runs, see quorate adopt plan; for a trial on this "
+            "machine alone, run quorate up; or specify another directory with --dir",
+            layout.home());
     return bad_input(
         "no Quorate cluster found; create one with quorate up" + in_dir(layout) +
             " (from a backup: add --from STORE), or specify another directory with --dir" +
