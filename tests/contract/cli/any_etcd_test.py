@@ -161,6 +161,81 @@ class Endpoints(WithEtcd):
         self.assertEqual(len(as_json("backup", "list", self.store)), 1)
 
 
+class OrdinaryInput(WithEtcd):
+    def test_a_password_may_come_from_windows_through_a_pipe(self):
+        (member,) = self.cluster("a")
+        for words in (("user", "add", "root:secret"), ("user", "grant-role", "root", "root"), ("auth", "enable")):
+            member.etcdctl(*words)
+        done = attempt(QUORATE, "check", "--endpoint", member.address, "--user", "root", "--password-file", "/dev/stdin",
+                       input="\ufeffsecret\r\n", encoding="utf-8")
+        self.assertIn(done.returncode, (0, FINDINGS), done.stderr)
+
+    def test_certificates_on_p384_work_with_tls_1_2(self):
+        keys, address = self.folder("keys"), self.reserve_address()
+        run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-384", "-nodes", "-subj", "/CN=etcd",
+            "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", keys / "client.key", "-out", keys / "client.crt")
+        crt, key = shutil.copy(keys / "client.crt", keys / "ca.crt"), keys / "client.key"
+        # An etcd without this flag speaks only TLS 1.2.
+        only_1_2 = [flag for flag in ["--tls-max-version=TLS1.2"] if attempt("etcd", flag, "--version").returncode == 0]
+        member = Member(self, "a")
+        member.start([member], f"--listen-client-urls=https://{address}", f"--advertise-client-urls=https://{address}",
+                     f"--cert-file={crt}", f"--key-file={key}", f"--trusted-ca-file={crt}", *only_1_2)
+        until("etcd", lambda: attempt("etcdctl", "--endpoints", f"https://{address}", "--cacert", crt, "--cert", crt,
+                                      "--key", key, "put", "a", "b").returncode == 0)
+        self.assertEqual(as_json("usage", "--endpoint", f"https://{address}", "--cert-dir", keys)["total"]["keys"], 1)
+
+    def test_a_name_in_the_hosts_file_needs_no_name_server(self):
+        isolated = ("unshare", "--map-root-user", "--mount", "--net", "--pid", "--fork", "--kill-child", "--mount-proc")
+        if attempt(*isolated, "true").returncode != 0:
+            self.skipTest("needs namespaces")
+        (self.here / "hosts").write_text("127.0.0.1 localhost db1\n")
+        (self.here / "resolv.conf").write_text("nameserver 127.0.0.1\n")
+        # etcd inherits a socket on the port of DNS, and never reads it.
+        beside_silent_dns = ("import os, socket; s = socket.socket(type=socket.SOCK_DGRAM); s.bind(('127.0.0.1', 53)); "
+                             "s.set_inheritable(True); os.execvp('etcd', ['etcd'])")
+        printed = run(*isolated, "sh", "-ec", """
+            ip link set lo up; mount --bind hosts /etc/hosts; mount --bind resolv.conf /etc/resolv.conf
+            "$1" -c "$2" >log 2>&1 &
+            until etcdctl put a b >/dev/null; do kill -0 $!; done
+            "$0" usage --endpoint db1:2379 --output json""", QUORATE, sys.executable, beside_silent_dns, cwd=self.here)
+        self.assertEqual(json.loads(printed)["total"]["keys"], 1)
+
+    def test_a_file_that_begins_like_no_backup_is_not_read_to_its_end(self):
+        with (self.here / "zeros").open("wb") as zeros:
+            zeros.truncate(1 << 40)
+        done = attempt(QUORATE, "check", "--snapshot-file", self.here / "zeros", timeout=PATIENCE_S)
+        self.assertIn("contains no etcd snapshot", done.stdout + done.stderr)
+
+
+class OwnCluster(WithEtcd):
+    def setUp(self):
+        super().setUp()
+        self.dir, port = ("--dir", self.here / "d"), free_port_base()
+        self.addCleanup(attempt, QUORATE, "down", *self.dir)
+        run(QUORATE, "up", "--detach", "--replicas", "1", "--no-tls", "--port-base", str(port), *self.dir)
+        run(QUORATE, "wait", *self.dir)
+        self.etcdctl = ("etcdctl", "--endpoints", f"127.0.0.1:{port}")
+
+    def test_a_prefix_that_is_not_utf8_is_restored_by_the_printed_command(self):
+        run(*self.etcdctl, "put", b"/caf\xe9/a", "kept")
+        run(*self.etcdctl, "snapshot", "save", self.here / "db")
+        run(*self.etcdctl, "del", b"/caf\xe9/a")
+        plan = run(QUORATE, "restore", "plan", self.here / "db", "--prefix", b"/caf\xe9/", *self.dir)
+        run("bash", "-c", '"$0" ' + re.search(r"quorate (restore apply .*)", plan).group(1), QUORATE)
+        self.assertEqual(run(*self.etcdctl, "get", b"/caf\xe9/a", "--print-value-only"), "kept\n")
+
+    def test_a_plan_names_api_servers_only_for_data_of_kubernetes(self):
+        for key, is_named in (("/service/a", False), ("/registry/namespaces/kube-system", True)):
+            run(*self.etcdctl, "put", key, "value")
+            run(*self.etcdctl, "snapshot", "save", self.here / "db")
+            self.assertEqual("API servers" in run(QUORATE, "restore", "plan", self.here / "db", *self.dir), is_named)
+
+    def test_keys_that_get_a_new_revision_are_one_warning(self):
+        run(*self.etcdctl, "txn", input="\nput a 1\nput b 1\nput c 1\n\n\n")
+        said = attempt(QUORATE, "migrate", "back", "--to", self.here / "state.db", *self.dir).stderr
+        self.assertRegex(said, r"\A.*2 keys, such as b, got a new revision.*\n\Z")
+
+
 class Unit(WithEtcd):
     def test_systemd_accepts_it(self):
         if not shutil.which("systemd-analyze"):

@@ -11,7 +11,7 @@ foreach name, cases : {'bad_input': 'BadInput.*', 'verbs': '-BadInput.*'}
     suite: 'contract', timeout: 600)
 endforeach
 
-foreach name : ['help', 'old_backups']
+foreach name : ['help', 'old_backups', 'steps']
   test(name, find_program(name + '_test.py'), args: [meson.project_source_root(), quorate], suite: 'contract')
 endforeach
 

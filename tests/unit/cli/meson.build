@@ -13,6 +13,9 @@ test('fleet', executable('fleet_test', 'fleet_test.cpp',
 test('history_text', executable('history_text_test', 'history_test.cpp',
   include_directories: root, link_with: quorate_cli, dependencies: [gtest_main, gmock, json]), suite: 'unit')
 
+test('typed_input', executable('typed_input_test', 'typed_input_test.cpp',
+  include_directories: root, link_with: quorate_cli, dependencies: [gtest_main, gmock, json, yaml]), suite: 'unit')
+
 test('pages', executable('pages_test', 'pages_test.cpp',
   include_directories: root, link_with: adapters_status, dependencies: gtest_main), suite: 'unit')
 
