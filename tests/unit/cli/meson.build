@@ -16,6 +16,9 @@ test('history_text', executable('history_text_test', 'history_test.cpp',
 test('settings_file', executable('settings_file_test', 'settings_file_test.cpp',
   include_directories: root, link_with: quorate_cli, dependencies: [gtest_main, gmock]), suite: 'unit')
 
+test('typed_input', executable('typed_input_test', 'typed_input_test.cpp',
+  include_directories: root, link_with: quorate_cli, dependencies: [gtest_main, gmock, json, yaml]), suite: 'unit')
+
 test('pages', executable('pages_test', 'pages_test.cpp',
   include_directories: root, link_with: adapters_status, dependencies: gtest_main), suite: 'unit')
 

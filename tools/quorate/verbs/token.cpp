@@ -2,7 +2,7 @@
 // one from which those are derived (adapters/server/peers/token.hpp).
 #include <utility>
 
-#include "adapters/base/password_file.hpp"
+#include "adapters/base/secret_file.hpp"
 #include "adapters/base/utc_stamp.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/cli/outcome.hpp"
