@@ -41,7 +41,9 @@ def find_helm():
 def helm(*arguments, counted=True):
     if counted and arguments[0] == "template":
         arguments = (*arguments[:3], "--values", ONE_REPLICA, *arguments[3:])
-    return subprocess.run([HELM, *arguments], capture_output=True, text=True)
+    ran = subprocess.run([HELM, *arguments], capture_output=True, text=True)
+    ran.stdout = re.sub(r"\n\s*\n(?=---\n|\Z)", "\n", ran.stdout)  # Helm 4 keeps the empty lines after an object
+    return ran
 
 
 def template(*arguments, release="q"):
