@@ -7,9 +7,12 @@
 #include "adapters/json/text.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/kubernetes/policy.hpp"
+#include "tools/quorate/remote/field_managers.hpp"
 
 namespace quorate::cli::kubectl {
 namespace {
+
+constexpr const char* noted_managers = "/metadata/managedFields";
 
 Json delete_options(const Json& statefulset) {
     return {{"apiVersion", "v1"},
@@ -73,7 +76,8 @@ Result<void> create_replacement(const Cluster& cluster, const UnfinishedChange& 
     std::string refusal;
     Json created;
     const bool exists = polling.until([&] {
-        const auto made = cluster.kubectl({"create", "--filename", "-"}, json_line(wanted));
+        const auto made =
+            cluster.kubectl({"create", as_own_manager, "--filename", "-"}, json_line(wanted));
         if (!made) refusal = made.error().what;
         created = cluster.statefulset_now().value_or(Json());
         return created.is_object();
@@ -82,6 +86,7 @@ Result<void> create_replacement(const Cluster& cluster, const UnfinishedChange& 
         return failure_of(
             FailureCause::other,
             cluster.name() + " was deleted but could not be recreated: " + refusal + to_continue);
+    QUORATE_TRY(give_up_fields(cluster, field(change.statefulset, noted_managers)));
     QUORATE_TRY(note_change(cluster, {change.command, nullptr}));
     for (const char* fixed : {"/spec/podManagementPolicy", "/spec/volumeClaimTemplates"})
         if (field(created, fixed) != field(wanted, fixed))
@@ -112,7 +117,11 @@ Result<Cluster> find_for_change(const CommonArguments& arguments, const std::str
         return failure_of(FailureCause::refusal,
                           "another change of " + cluster->name() +
                               " is unfinished; run first: " + line_to_continue(*cluster, *change));
-    if (change->statefulset.is_null() || !cluster->statefulset_is_deleted()) return cluster;
+    if (change->statefulset.is_null()) return cluster;
+    if (!cluster->statefulset_is_deleted()) {
+        QUORATE_TRY(give_up_fields(*cluster, field(change->statefulset, noted_managers)));
+        return Cluster::find(arguments);
+    }
     std::cout << "continuing the interrupted replacement of the StatefulSet" << std::endl;
     QUORATE_TRY(create_replacement(*cluster, *change, wait));
     return Cluster::find(arguments);
@@ -130,8 +139,11 @@ Result<void> check_replacement(const Cluster& cluster, const Json& statefulset) 
         "nothing was changed: recreating the StatefulSet would fail: " + text_of(tried.error()));
 }
 
-Result<void> replace_statefulset(const Cluster& cluster, const UnfinishedChange& change,
+Result<void> replace_statefulset(const Cluster& cluster, const UnfinishedChange& planned,
                                  Span wait) {
+    UnfinishedChange change = planned;
+    change.statefulset[Json::json_pointer(noted_managers)] =
+        QUORATE_TRY(field_managers_of(cluster));
     QUORATE_TRY(note_change(cluster, change));
     std::cout << "replacing the StatefulSet; if this step is interrupted, run: "
               << line_to_continue(cluster, change) << std::endl;

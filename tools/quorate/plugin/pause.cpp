@@ -11,6 +11,7 @@
 #include "tools/quorate/kubernetes/vcluster_marks.hpp"
 #include "tools/quorate/plugin/verbs.hpp"
 #include "tools/quorate/remote/cluster.hpp"
+#include "tools/quorate/remote/field_managers.hpp"
 
 namespace quorate::cli::kubectl {
 namespace {
@@ -67,7 +68,7 @@ Result<void> pause(const CommonArguments& arguments) {
     const auto cluster = QUORATE_TRY(Cluster::find(arguments));
     if (cluster.replicas() == 0) {
         std::cout << cluster.name() << " is already paused" << std::endl;
-        return {};
+        return give_up_fields(cluster);
     }
     if (const std::string why = loses_data(cluster.statefulset()); !why.empty())
         return failure_of(FailureCause::refusal, cluster.name() + " cannot be paused: " + why);
@@ -84,7 +85,7 @@ Result<void> pause(const CommonArguments& arguments) {
     std::cout << cluster.name() << " is pausing: its " << cluster.replicas()
               << " replicas will stop, but members and data are kept; resume with "
               << cluster.command("resume") << std::endl;
-    return {};
+    return give_up_fields(cluster);
 }
 
 Result<void> resume(const ResumeArguments& arguments) {
@@ -98,7 +99,7 @@ Result<void> resume(const ResumeArguments& arguments) {
             QUORATE_TRY(cluster.scale(cluster.statefulset(), cluster.replicas(), removed));
         std::cout << cluster.name() << " is not paused: " << cluster.replicas()
                   << " replicas are desired" << std::endl;
-        return {};
+        return give_up_fields(cluster);
     }
     if (const std::string pod = QUORATE_TRY(pod_of_vcluster_restore(cluster)); !pod.empty())
         return failure_of(
@@ -118,7 +119,7 @@ Result<void> resume(const ResumeArguments& arguments) {
             "replica count with --replicas: a lower count would remove members");
     QUORATE_TRY(cluster.scale(cluster.statefulset(), *replicas, removed));
     std::cout << cluster.name() << " is resuming with " << *replicas << " replicas" << std::endl;
-    return {};
+    return give_up_fields(cluster);
 }
 
 }  // namespace

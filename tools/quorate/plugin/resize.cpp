@@ -15,6 +15,7 @@
 #include "tools/quorate/kubernetes/replace.hpp"
 #include "tools/quorate/plugin/verbs.hpp"
 #include "tools/quorate/print/render.hpp"
+#include "tools/quorate/remote/field_managers.hpp"
 
 namespace quorate::cli::kubectl {
 namespace {
@@ -172,8 +173,9 @@ class Resize {
         if (claim == nullptr)
             return failure_of(FailureCause::other, "the StatefulSet was deleted in the meantime");
         QUORATE_TRY(cluster_.kubectl(
-            {"set", "env", "statefulset/" + cluster_.name(), "--containers=quorate",
+            {"set", "env", "statefulset/" + cluster_.name(), "--containers=quorate", as_own_manager,
              "QUORATE_VOLUME_SIZE=" + text_field(*claim, requested_storage)}));
+        QUORATE_TRY(give_up_fields(cluster_));
         // From here on, Kubernetes and the agents finish the change by themselves.
         QUORATE_TRY(clear_change(cluster_));
         std::cout << "restarting the pods one at a time to apply etcd's new quota" << std::endl;

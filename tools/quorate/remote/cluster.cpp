@@ -20,6 +20,7 @@
 #include "adapters/questions/questions.hpp"
 #include "core/base/limits.hpp"
 #include "tools/quorate/home.hpp"
+#include "tools/quorate/remote/field_managers.hpp"
 #include "tools/quorate/remote/unfinished_change.hpp"
 
 namespace quorate::cli::kubectl {
@@ -382,7 +383,7 @@ Result<Json> Cluster::scale(const Json& statefulset, std::uint32_t replicas,
             patch.begin(),
             Json{{"op", "test"}, {"path", "/metadata/" + field}, {"value", before[field]}});
     const auto text = kubectl({"patch", "statefulset", name_, "--type", "json", "--patch",
-                               json_line(patch), "--output", "json"});
+                               json_line(patch), "--output", "json", as_own_manager});
     if (text) return json_in(*text);
     // The API server does not say which test has failed.
     if (const auto now = statefulset_now();
