@@ -366,10 +366,17 @@ class Inquiry {
         // Between two exits the container runs for a moment, without passing its startup probe.
         const bool tries_again =
             field(state, "/started") == false && number_field(state, "/restartCount") > 1;
-        if (text_field(state, "/state/waiting/reason") != "CrashLoopBackOff" &&
-            (!(is_down || tries_again) || error.empty()))
-            return std::nullopt;
         const std::string name = text_field(state, "/name");
+        // Without its etcd, another container may well exit, and the agent has the better step.
+        const bool exits_beside_etcd =
+            number_field(state, "/restartCount") > 1 && field(state, "/ready") != true &&
+            field(container_status_in(pod.object, "quorate"), "/ready") == true &&
+            field(pod.object, "/metadata/deletionTimestamp").is_null() &&
+            std::time(nullptr) - seconds_in(text_field(last, "/finishedAt")).value_or(0) <=
+                kill_is_recent_seconds;
+        if (text_field(state, "/state/waiting/reason") != "CrashLoopBackOff" &&
+            !exits_beside_etcd && (!(is_down || tries_again) || error.empty()))
+            return std::nullopt;
         return pod_finding("the container " + name + " keeps exiting with code " +
                                std::to_string(number_field(last, "/exitCode")) +
                                (error.empty() ? "" : ": " + error),

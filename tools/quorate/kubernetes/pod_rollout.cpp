@@ -17,6 +17,9 @@ namespace {
 // A pod that the quorum can spare has ended sooner.
 constexpr std::int64_t usual_stop_seconds = 15;
 
+// vCluster's container gets ready sooner after a start.
+constexpr std::int64_t usual_start_seconds = 120;
+
 bool is_terminating(const Pod& pod) {
     return !field(pod.object, "/metadata/deletionTimestamp").is_null();
 }
@@ -92,6 +95,85 @@ std::optional<Finding> cost_of_rollout(const Cluster& cluster, const agent::Clus
                     "replicas serve again"}};
 }
 
+// With one or two replicas, the quorum needs every pod.
+std::optional<Finding> cost_of_small_rollout(const Cluster& cluster) {
+    const Json& statefulset = cluster.statefulset();
+    const std::string wanted = text_field(statefulset, "/status/updateRevision");
+    const auto is_replaced = [&](const Pod& pod) {
+        const std::string own = text_field(pod.object, "/metadata/labels/controller-revision-hash");
+        return pod.ordinal.value < cluster.replicas() && !own.empty() && own != wanted;
+    };
+    if (cluster.replicas() > 2 || wanted.empty() || !rolls_by_itself(statefulset) ||
+        std::ranges::none_of(cluster.pods(), is_replaced))
+        return std::nullopt;
+    return Finding{Topic::work,
+                   std::nullopt,
+                   Instant{},
+                   "the pods have changed, and with fewer than three replicas writes stop while a "
+                   "pod is replaced",
+                   "keeps all data, and serves again from the new pod",
+                   {"wait for the rollout"}};
+}
+
+bool is_unready_for_long(const Pod& pod) {
+    return std::ranges::any_of(field(pod.object, "/status/conditions"), [](const Json& one) {
+        const auto since = seconds_in(text_field(one, "/lastTransitionTime"));
+        return text_field(one, "/type") == "Ready" && text_field(one, "/status") == "False" &&
+               since && std::time(nullptr) > *since + usual_start_seconds;
+    });
+}
+
+// A budget counts ready pods and not members, so vCluster's container can use it up.
+std::optional<Finding> blocked_drain(const Cluster& cluster) {
+    const std::vector<Pod>& pods = cluster.pods();
+    const auto serves = [](const Pod& pod) {
+        return !is_terminating(pod) &&
+               field(container_status_in(pod.object, "quorate"), "/ready") == true;
+    };
+    const auto unready = std::ranges::find_if(pods, is_unready_for_long);
+    if (cluster.replicas() < 3 || unready == pods.end() || !std::ranges::all_of(pods, serves))
+        return std::nullopt;
+    const Json budget = cluster.get({"poddisruptionbudget", cluster.name()}).value_or(Json());
+    const bool evicts_unready =
+        text_field(budget, "/spec/unhealthyPodEvictionPolicy") == "AlwaysAllow";
+    if (field(budget, "/status/disruptionsAllowed") != 0 ||
+        (evicts_unready &&
+         std::ranges::none_of(pods, [](const Pod& pod) { return kube::is_ready(pod.object); })))
+        return std::nullopt;
+    return Finding{Topic::risk,
+                   unready->ordinal,
+                   Instant{},
+                   "its etcd serves, but another container is not ready, so the "
+                   "PodDisruptionBudget blocks drains of the other pods",
+                   "can spare one member",
+                   {"repair that container; to drain a node before that, cordon it and delete its "
+                    "pod, but only one pod at a time"}};
+}
+
+// The kubelet signals all ordinary containers at once, and a native sidecar only after them. A
+// preStop hook may delay the signal, so a proxy with one is not named.
+std::optional<Finding> proxy_that_ends_first(const Cluster& cluster) {
+    constexpr std::string_view proxies[] = {"istio-proxy", "linkerd-proxy"};
+    if (cluster.replicas() < 3) return std::nullopt;
+    for (const Pod& pod : cluster.pods())
+        for (const Json& container : field(pod.object, "/spec/containers")) {
+            const std::string name = text_field(container, "/name");
+            if (std::ranges::count(proxies, name) == 0 ||
+                !field(container, "/lifecycle/preStop").is_null())
+                continue;
+            return Finding{Topic::risk,
+                           pod.ordinal,
+                           Instant{},
+                           name +
+                               " is not a native sidecar, so it ends before an etcd that waits for "
+                               "the quorum, and writes then stop",
+                           "cannot keep that proxy running",
+                           {"let the mesh inject native sidecars, or take the pods out of the "
+                            "mesh: docs/kubernetes/operate.md#service-meshes"}};
+        }
+    return std::nullopt;
+}
+
 Finding finding_of(const Cluster& cluster, const UnfinishedChange& change) {
     const bool is_missing = cluster.statefulset_is_deleted();
     return {Topic::replica,
@@ -129,6 +211,10 @@ void add_pod_rollout(const Cluster& cluster, Picture& picture) {
         if (finding) status.problems.push_back(*finding);
     };
     add(cost_of_rollout(cluster, status));
+    // The output ends with the step to take first, and none of these is urgent.
+    for (const auto& finding :
+         {cost_of_small_rollout(cluster), proxy_that_ends_first(cluster), blocked_drain(cluster)})
+        if (finding) status.problems.insert(status.problems.begin(), *finding);
     for (const Pod& pod : cluster.pods())
         add(waiting_pod(cluster, pod));
     for (const Pod& pod : cluster.pods())
