@@ -20,6 +20,10 @@ inline constexpr const char* backup_step_in_vcluster =
 
 bool is_of_vcluster(const Json& statefulset);
 
+// One quorate.yaml serves many virtual clusters, so a store in its files may have {cluster}, which
+// stands for NAMESPACE/NAME. Returns the text of such a file for this cluster.
+std::string with_own_stores(const std::string& text, const Names& names);
+
 // The text of each file that Quorate's own chart has in its ConfigMap, by its plain name.
 std::map<std::string, std::string> config_files_in_vcluster(const Json& statefulset);
 

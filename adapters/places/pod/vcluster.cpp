@@ -7,8 +7,8 @@
 #include "adapters/json/field.hpp"
 #include "adapters/kube/objects.hpp"
 #include "adapters/kube/pki.hpp"
-#include "adapters/kube/pod_paths.hpp"
 #include "adapters/kube/vcluster.hpp"
+#include "adapters/places/pod/config_copy.hpp"
 #include "adapters/places/pod/identity.hpp"
 
 namespace quorate::pod {
@@ -25,6 +25,30 @@ std::string owner_of_data(const kube::Json& pod) {
             return claim->set.substr(prefix.size());
     }
     return "";
+}
+
+// Returns the vcluster.yaml among the copies.
+Result<std::filesystem::path> write_config_copy(const std::map<std::string, std::string>& files,
+                                                const std::filesystem::path& config) {
+    QUORATE_TRY(make_directory(config_copy_dir));
+    for (const auto& [file, text] : files)
+        QUORATE_TRY(replace_file(std::filesystem::path(config_copy_dir) / file, text));
+    return config_copy_dir / config.filename();
+}
+
+// The mounted files cannot be written. Other values replace the pod, so a copy never gets stale.
+Result<std::filesystem::path> with_own_stores(const std::filesystem::path& config) {
+    const kube::Names names{variable("VCLUSTER_NAME"), variable("POD_NAMESPACE")};
+    std::map<std::string, std::string> files;
+    bool differs = false;
+    const auto mounted = QUORATE_TRY(names_in(config.parent_path()));
+    for (const std::string& name : mounted) {
+        if (name.starts_with("..")) continue;  // the kubelet's own
+        const std::string text = QUORATE_TRY(read_file(config.parent_path() / name)).value_or("");
+        files[name] = kube::with_own_stores(text, names);
+        differs = differs || files[name] != text;
+    }
+    return differs ? write_config_copy(files, config) : config;
 }
 
 Result<std::filesystem::path> become_first_replica(const std::filesystem::path& config) {
@@ -45,16 +69,14 @@ Result<std::filesystem::path> become_first_replica(const std::filesystem::path& 
                            " is not paused; run vcluster restore, which pauses it first",
                        own_name);
     // This pod lacks the annotations from which the files of the others are made.
-    const std::filesystem::path files = std::filesystem::path(kube::pod_run_dir) / "config";
-    QUORATE_TRY(make_directory(files));
-    for (const auto& [file, text] : kube::config_files_in_vcluster(statefulset))
-        QUORATE_TRY(replace_file(files / file, text));
+    const auto copy =
+        QUORATE_TRY(write_config_copy(kube::config_files_in_vcluster(statefulset), config));
     ::setenv("VCLUSTER_NAME", name.c_str(), 1);
     ::setenv("POD_NAME", (name + "-0").c_str(), 1);
     ::unsetenv("POD_UID");
     ::setenv("QUORATE_SERVICE", text_field(statefulset, "/spec/serviceName").c_str(), 1);
     ::setenv(runs_while_paused_variable, "true", 1);
-    return files / config.filename();
+    return copy;
 }
 
 }  // namespace
@@ -68,7 +90,7 @@ Result<std::filesystem::path> enter_vcluster_pod(const std::filesystem::path& co
     if (!vcluster_volume()) return config;
     if (variable("VCLUSTER_NAME").empty()) return become_first_replica(config);
     const auto replica = parse_replica_name(variable("POD_NAME"));
-    if (replica && replica->set == variable("VCLUSTER_NAME")) return config;
+    if (replica && replica->set == variable("VCLUSTER_NAME")) return with_own_stores(config);
     return refused(kube::vcluster_is_a_deployment, variable("VCLUSTER_NAME"));
 }
 
