@@ -5,6 +5,7 @@
 #include "adapters/base/files.hpp"
 #include "adapters/base/wording.hpp"
 #include "adapters/config/plain_backup.hpp"
+#include "adapters/places/pod/config_copy.hpp"
 #include "adapters/server/setup/backup_setup.hpp"
 #include "tools/cli/failure.hpp"
 #include "tools/quorate/user/path_owners.hpp"
@@ -33,8 +34,9 @@ std::string how_to_repeat_encrypted(const std::string& option) {
 
 Result<agent::BackupSettings> backup_settings_in(const machine::Layout& layout) {
     // The chart mounts its ConfigMap there (deploy/chart/templates/_agent.tpl).
-    const auto file =
-        present(layout.pod()) ? "/etc/quorate/backup.json" : backup_settings_file(layout);
+    const std::filesystem::path in_pod =
+        present(pod::config_copy_dir) ? pod::config_copy_dir : "/etc/quorate";
+    const auto file = present(layout.pod()) ? in_pod / "backup.json" : backup_settings_file(layout);
     return QUORATE_TRY(agent::read_backup_settings(file)).value_or(agent::BackupSettings());
 }
 
