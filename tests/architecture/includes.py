@@ -79,7 +79,7 @@ ARROWS = {
                                       "adapters/questions", "adapters/revisions", "adapters/revisions/import",
                                       "adapters/kubeadm", "adapters/server/peers"],
     "adapters/places/pod": PLACE + ["adapters/config/vcluster", "adapters/etcd", "adapters/kube",
-                                    "adapters/log", "adapters/revisions/import"],
+                                    "adapters/log", "adapters/revisions/import", "adapters/sql"],
     "adapters/server": PLACE + ["adapters/etcd", "adapters/journal", "adapters/kubeadm", "adapters/peer",
                                 "adapters/server/setup", "adapters/questions", "adapters/server/peers",
                                 "core/consensus", "core/server"],

@@ -17,6 +17,7 @@
 #include "adapters/migration/open_source.hpp"
 #include "adapters/migration/run.hpp"
 #include "adapters/migration/survey.hpp"
+#include "adapters/places/pod/external_database.hpp"
 #include "adapters/places/pod/vcluster.hpp"
 #include "adapters/revisions/import/kine.hpp"
 #include "adapters/seed/consent.hpp"
@@ -107,9 +108,14 @@ class KineFile final : public migration::Source {
     Revision newest_;
 };
 
+std::string title_of(const DeployedEtcd& deployed) {
+    return deployed.database_values.empty() ? "the deployed etcd" : "the external database";
+}
+
 Result<std::unique_ptr<migration::Source>> open_deployed(const DeployedEtcd& deployed,
                                                          const fs::path& scratch,
                                                          Span patience = seconds(10)) {
+    if (!deployed.database_values.empty()) return open_external_database(deployed.database_values);
     std::string asked;
     for (const std::string& url : deployed.members) {
         auto client = QUORATE_TRY(etcd::Client::create({url, ""}, deployed.tls));
@@ -148,8 +154,8 @@ void watch_deployed(const DeployedEtcd& deployed, const fs::path& volume, const 
         const auto source = open_deployed(deployed, {}, seconds(1));
         if (!source || (*source)->is_closed().value_or(true)) continue;
         const auto noted = agent::write_split_note(
-            volume, {"the deployed etcd",
-                     "to keep this cluster without the later writes of that etcd, remove "
+            volume, {title_of(deployed),
+                     "to keep this cluster without the later writes of that store, remove "
                      "migrateFromDeployedEtcd from the values; to go back, roll the release back",
                      ""});
         if (noted) return;
@@ -309,7 +315,7 @@ Result<void> PodMigration::begin(agent::AgentConfig& agent) {
     if (!may_be_closed(state)) {
         state.phase = MigrationPhase::planned;
         state.source.place =
-            deployed_ ? "the deployed etcd" : kine_databases(seed_.volume).front().string();
+            deployed_ ? title_of(*deployed_) : kine_databases(seed_.volume).front().string();
     }
     state.source.accepted_losses = deployed_ ? deployed_->accepted_losses : Consent{};
     QUORATE_TRY(files.write_state(state));
@@ -351,11 +357,14 @@ Result<bool> PodMigration::is_needed(bool is_interrupted) {
         }
     }
     if (files.size() + (deployed_ ? 1 : 0) > 1)
-        return refused("exists alongside " +
-                           (deployed_ ? "a deployed etcd" : files.back().string()) +
-                           ", and only one of them can be migrated; rename the outdated file to "
-                           "state.db.abandoned",
-                       files.front());
+        return refused(
+            "exists alongside " +
+                (deployed_ ? (deployed_->database_values.empty() ? "a deployed etcd"
+                                                                 : "an external database")
+                           : files.back().string()) +
+                ", and only one of them can be migrated; rename the outdated file to "
+                "state.db.abandoned",
+            files.front());
     if (!files.empty() && present(files.front().string() + ".migrated"))
         return refused(
             "exists alongside state.db.migrated, which was left by an earlier migration; move "

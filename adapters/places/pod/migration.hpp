@@ -1,5 +1,6 @@
 // A cluster in Kubernetes takes over the store that it had before, with every revision: kine's
-// database on the volume of replica 0, or the etcd that the chart deployed apart.
+// database on the volume of replica 0, the etcd that the chart deployed apart, or the external etcd
+// or database of a virtual cluster.
 //
 // The rules are those of every migration. But here clients use the new cluster as soon as it
 // serves, so the copy is a staged snapshot, and the restore that the cluster begins with is the
@@ -31,6 +32,8 @@ struct DeployedEtcd {
     std::vector<std::string> members;  // URLs for clients
     std::optional<etcd::Tls> tls;
     Consent accepted_losses = {};
+    // If set, the store is no etcd but the database in these values (external_database.hpp).
+    std::filesystem::path database_values = {};
 };
 
 class PodMigration {

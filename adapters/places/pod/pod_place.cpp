@@ -30,6 +30,8 @@ namespace {
 // nullopt: nothing of it is to be migrated.
 Result<std::optional<DeployedEtcd>> deployed_etcd(const vcluster::Config& configured) {
     if (!configured.migrates_deployed_etcd) return std::optional<DeployedEtcd>();
+    if (const std::string values = variable("QUORATE_DATABASE_VALUES"); !values.empty())
+        return std::optional(DeployedEtcd{.members = {}, .tls = {}, .database_values = values});
     const auto members =
         required_variable("QUORATE_DEPLOYED_ETCD",
                           "set it to the URLs of the deployed etcd's members, as the chart does");

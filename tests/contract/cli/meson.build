@@ -24,7 +24,7 @@ migrating_replica = executable('migrating_replica', 'migrating_replica.cpp',
 migrate_in_pod = executable('migrate_in_pod', 'migrate_in_pod_test.cpp', '../../e2e/support/writer.cpp', '../../e2e/support/ports.cpp',
   'stopped_etcd_test.cpp', 'restored_data_test.cpp',
   include_directories: root, override_options: together,
-  link_with: [quorate_cli, adapters_machine, test_etcd, test_kine], dependencies: [gtest_main, gmock, json, threads])
+  link_with: [quorate_cli, adapters_machine, test_databases, test_etcd, test_kine], dependencies: [gtest_main, gmock, json, threads])
 foreach name, how : {'migrate_in_pod': ['-Long*', 'contract'], 'migrate_in_pod-long': ['Long*', ['contract', 'long']]}
   test(name, migrate_in_pod,
     args: '--gtest_filter=' + how[0],

@@ -9,10 +9,12 @@
 
 #include "adapters/machine/desired.hpp"
 #include "adapters/machine/record.hpp"
+#include "adapters/places/pod/external_database.hpp"
 #include "adapters/status/split_note.hpp"
 #include "core/rules/migration_mark.hpp"
 #include "tests/e2e/support/ports.hpp"
 #include "tests/e2e/support/writer.hpp"
+#include "tests/support/databases.hpp"
 #include "tests/support/etcd.hpp"
 #include "tests/support/kine.hpp"
 #include "tests/support/text_of.hpp"
@@ -213,6 +215,52 @@ TEST_F(FromKine, AClusterThatHasDataInEtcdKeepsIt) {
     fs::remove_all(pod.volume / "etcd");
     ASSERT_TRUE(pod.start({}, agent_starts));
     EXPECT_THAT(pod.said(), HasSubstr("was not migrated"));
+}
+
+TEST(ExternalDatabase, HasThePasswordThatKineWouldUse) {
+    const std::pair<const char*, pod::DatabaseLogin> forms[] = {
+        {"postgres://u:a+b%40@h:5432/d?sslmode=disable",
+         {"postgres://u@h:5432/d?sslmode=disable", "a+b@"}},
+        {"postgres://u@h:5432/d?password=a%26&sslmode=disable",
+         {"postgres://u@h:5432/d?sslmode=disable", "a&"}},
+        {"postgres://h:5432/d?user=a@b", {"postgres://h:5432/d?user=a@b", ""}},
+        {"mysql://u:a%40@/?:@tcp(h:3306)/d?parseTime=true&tls=true",
+         {"mysql://u@tcp(h:3306)/d?tls=true", "a%40@/?:"}}};
+    for (const auto& [data_source, login] : forms)
+        EXPECT_EQ(pod::login_in(data_source), login) << data_source;
+}
+
+struct FromExternalDatabase : testing::TestWithParam<test::DatabaseKind> {};
+INSTANTIATE_TEST_SUITE_P(Each, FromExternalDatabase,
+                         testing::Values(test::DatabaseKind::postgres, test::DatabaseKind::mariadb),
+                         [](const auto& one) { return test::name_of(one.param); });
+
+TEST_P(FromExternalDatabase, HasEveryKeyAndClosesTheDatabaseUntilAnAbort) {
+    const auto database = test::make_database(GetParam());
+    if (!database || test::Kine::program().empty()) GTEST_SKIP() << "no such database, or no kine";
+    Pods pod;
+    const test::TempDir dir;
+    test::Kine kine(dir.path(), database->endpoint());
+    kine.start();
+    for (const std::string key : {"/shop/a", "/shop/b", "/shop/a"})
+        ASSERT_TRUE(kine.write(key, "put " + key + " value"));
+    const Keys before = kine.keys();
+    std::ofstream(dir / "config.yaml")
+        << "controlPlane: {backingStore: {database: {external: {dataSource: '"
+        << database->endpoint() << "'}}}}";
+
+    ASSERT_TRUE(pod.start({dir / "config.yaml"})) << pod.said();
+    EXPECT_EQ(pod.keys_in_etcd(), before);
+    EXPECT_THAT(pod.said(), testing::Not(HasSubstr("s3cret")));
+    EXPECT_FALSE(kine.write("/shop/c", "put /shop/c late"));
+
+    pod.stop();
+    const test::Ran aborted =
+        test::run({test::quorate_binary(), "migrate", "abort", database->address(),
+                   "--password-file", database->password_file()});
+    ASSERT_EQ(aborted.status, 0) << aborted.err;
+    ASSERT_FALSE(pod.start({dir / "config.yaml"}, agent_starts));
+    EXPECT_THAT(pod.said(), HasSubstr("accepting writes again"));
 }
 
 struct FromDeployedEtcd : testing::Test {

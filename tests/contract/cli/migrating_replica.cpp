@@ -2,6 +2,7 @@
 // no Kubernetes. It prints its notices and conditions.
 //
 //     migrating_replica DIR PORT_BASE ORDINAL ["URL ..." ACCEPT_LOSS [CA CERTIFICATE KEY]]
+//     migrating_replica DIR PORT_BASE ORDINAL VALUES_WITH_A_DATABASE
 #include <iostream>
 #include <set>
 #include <sstream>
@@ -34,6 +35,7 @@ class Printed final : public Notices, public Conditions {
 };
 
 std::optional<pod::DeployedEtcd> deployed_in(const Words& words) {
+    if (words.size() == 4) return pod::DeployedEtcd{{}, {}, {}, words[3]};
     if (words.size() < 5) return std::nullopt;
     pod::DeployedEtcd deployed{{}, {}, consent_of(words[4]).value()};
     std::istringstream urls(words[3]);
