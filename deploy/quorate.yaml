@@ -13,6 +13,7 @@ controlPlane:
     podDisruptionBudget:
       enabled: true
       maxUnavailable: 1
+      unhealthyPodEvictionPolicy: AlwaysAllow
   backingStore:
     database:
       embedded:
@@ -160,6 +161,10 @@ controlPlane:
         size: 5Gi
     pods:
       annotations:
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: binaries,certs,helm-cache,plugins,tmp,vcluster-logs,quorate-agent-run,quorate-agent-tmp,quorate-agent-backup-credentials
+        config.alpha.linkerd.io/proxy-enable-native-sidecar: "true"
+        config.beta.linkerd.io/proxy-enable-native-sidecar: "true"
+        config.linkerd.io/proxy-enable-native-sidecar: "true"
         quorate/file.backup.json: |-
           {
             "enabled": false
@@ -184,6 +189,7 @@ controlPlane:
           quorate:
             etcd: ""
             settings: {}
+        sidecar.istio.io/nativeSidecar: "true"
       labels:
         app.kubernetes.io/component: agent
         app.kubernetes.io/name: quorate

@@ -183,7 +183,7 @@ quorate:
     schedule: ""  # when to take a snapshot, such as "0 */6 * * *" or 6h
     continuous: false  # also store every change within seconds; snapshots are daily unless there is a schedule
     timeZone: ""  # of the schedule, such as Europe/Berlin; defaults to UTC
-    store: ""  # s3://bucket/prefix, or file:///backup with volumeClaim
+    store: ""  # s3://bucket/prefix, or file:///backup with volumeClaim; {cluster} in a store stands for NAMESPACE/NAME
     volumeClaim: ""  # name of a PersistentVolumeClaim, which the Deployment <release>-backup mounts at /backup
     credentials: ""  # Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; if empty, the pods' role is used
     env: []  # {name, value}, such as AWS_REGION and AWS_ENDPOINT_URL

@@ -30,6 +30,11 @@ SECOND_RELEASE = {"controlPlane": {
     "statefulSet": {"persistence": {
         "addVolumes": [{"name": "quorate", "secret": {"secretName": "db-client-vcluster"}}],
         "addVolumeMounts": [{"name": "quorate", "mountPath": "/etc/quorate"}]}}}}
+DATABASE = "controlPlane.backingStore.database.external"
+ON_POSTGRES = {"controlPlane": {"backingStore": {"database": {"external": {
+    "enabled": True, "dataSource": "postgres://kine:s3cret@db/vc"}}}}}
+EVICTABLE = "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes"
+LINKERD = [f"config{stage}.linkerd.io/proxy-enable-native-sidecar" for stage in ("", ".alpha", ".beta")]
 
 
 def find_helm():
@@ -56,6 +61,11 @@ def statefulset(owners=None, *values):
     return yaml.safe_load(printed(owners, *values))["controlPlane"]["statefulSet"]
 
 
+def own_objects(owners=None, *values):
+    made = template(owners or {}, ["controlPlane.statefulSet.highAvailability.replicas=3", *values], "chart")
+    return {one["kind"]: one for one in yaml.safe_load_all(made.stdout)}
+
+
 def variables(container):
     return {one["name"]: one.get("value") for one in container["env"]}
 
@@ -77,7 +87,8 @@ class Values(unittest.TestCase):
         own = next(one["data"] for one in yaml.safe_load_all(template({}, values, "chart").stdout)
                    if one["kind"] == "ConfigMap")
         notes = statefulset({}, *values)["pods"]["annotations"]
-        self.assertEqual({key.removeprefix("quorate/file."): text.strip() for key, text in notes.items()},
+        self.assertEqual({key.removeprefix("quorate/file."): text.strip() for key, text in notes.items()
+                          if key.startswith("quorate/")},
                          {name: text.strip() for name, text in own.items()})
 
     def test_the_lists_of_the_owner_keep_their_items(self):
@@ -126,14 +137,60 @@ class Values(unittest.TestCase):
         self.assertEqual(variables(container)["QUORATE_DEPLOYED_KEY"], "/run/deployed-etcd/etc/quorate/tls.key")
         self.assertIn({"name": "quorate", "mountPath": "/run/deployed-etcd/etc/quorate"}, container["volumeMounts"])
 
+    def test_a_database_is_copied_by_the_address_in_the_secret_of_vcluster(self):
+        text = printed(ON_POSTGRES, MIGRATE)
+        self.assertNotIn("s3cret", text)
+        plane = yaml.safe_load(text)["controlPlane"]
+        self.assertEqual(plane["backingStore"]["database"]["external"], {"enabled": False})
+        container = plane["statefulSet"]["initContainers"][0]
+        mount = next(one for one in container["volumeMounts"] if one["name"] == "vcluster-config")
+        self.assertEqual(variables(container)["QUORATE_DATABASE_VALUES"], mount["mountPath"] + "/config.yaml")
+
+    def test_a_pod_whose_vcluster_fails_may_be_evicted(self):
+        budget = yaml.safe_load(printed())["controlPlane"]["advanced"]["podDisruptionBudget"]
+        self.assertEqual(budget["unhealthyPodEvictionPolicy"], "AlwaysAllow")
+
+    def test_the_autoscaler_may_drop_the_volumes_of_the_agent_and_no_unnamed_one_of_the_owner(self):
+        made = statefulset(of_statefulset({
+            "pods": {"annotations": {EVICTABLE: "cache"}},
+            "persistence": {"addVolumes": [{"name": name, "emptyDir": {}} for name in ("cache", "mine")]}}))
+        local = {one["name"] for one in made["persistence"]["addVolumes"] if "emptyDir" in one}
+        self.assertEqual(local - set(made["pods"]["annotations"][EVICTABLE].split(",")), {"mine"})
+
+    def test_in_the_own_chart_the_autoscaler_may_drop_every_volume_but_the_data(self):
+        pod = own_objects({}, "controlPlane.statefulSet.persistence.volumeClaim.enabled=false",
+                          "quorate.controlPlane.command={kube-apiserver}")["StatefulSet"]["spec"]["template"]
+        local = {one["name"] for one in pod["spec"]["volumes"] if "emptyDir" in one}
+        self.assertEqual(local ^ set(pod["metadata"]["annotations"][EVICTABLE].split(",")), {"data"})
+
+    def test_the_proxy_of_a_mesh_is_a_native_sidecar_unless_the_owner_says_otherwise(self):
+        owners = of_statefulset({"pods": {"annotations": {LINKERD[1]: "false"}}})
+        for notes in (statefulset(owners)["pods"]["annotations"],
+                      own_objects(owners)["StatefulSet"]["spec"]["template"]["metadata"]["annotations"]):
+            self.assertEqual([notes[name] for name in ("sidecar.istio.io/nativeSidecar", *LINKERD)],
+                             ["true", "false", "false", "false"])
+
+    def test_the_own_chart_fills_in_the_cluster_and_this_one_leaves_that_to_the_agent(self):
+        owners = {"quorate": {"beginFrom": {"store": "s3://old/{cluster}"}, "backup": {
+            "store": "s3://b/{cluster}", "continuous": True, "encryptTo": ["age1a"], "second": {"store": "s3://c/{cluster}"}}}}
+        own = own_objects(owners)["ConfigMap"]["data"]
+        notes = statefulset(owners)["pods"]["annotations"]
+        for file, bucket in (("backup.json", "b"), ("second-backup.json", "c"), ("begin-from.json", "old")):
+            self.assertIn(f'"s3://{bucket}/default/q"', own[file])
+            self.assertIn(f'"s3://{bucket}/{{cluster}}"', notes["quorate/file." + file])
+
     def test_bad_input_names_the_value(self):
         for owners, values, part in (
-                (DEPLOYED, [], "etcd.deploy.enabled: the data is in that etcd"),
-                (SECOND_RELEASE, [], "etcd.external.enabled: the data is in that etcd"),
+                (DEPLOYED, [], "etcd.deploy.enabled: the data is in that store"),
+                (SECOND_RELEASE, [], "etcd.external.enabled: the data is in that store"),
                 (SECOND_RELEASE, [MIGRATE, "controlPlane.backingStore.etcd.external.tls.caFile=/x"], "tls.caFile"),
                 ({}, [MIGRATE], "name no etcd to copy"),
                 ({}, ["controlPlane.backingStore.etcd.embedded.enabled=true"], "vCluster's own embedded etcd"),
-                ({}, ["controlPlane.backingStore.database.external.enabled=true"], "would be left behind"),
+                (ON_POSTGRES, [], "database.external.enabled: the data is in that store"),
+                (ON_POSTGRES, [MIGRATE, f"{DATABASE}.dataSource="], "needs the whole address"),
+                (ON_POSTGRES, [MIGRATE, f"{DATABASE}.caFile=/x"], "external.caFile: the agent cannot read"),
+                ({}, ["controlPlane.backingStore.database.embedded.dataSource=sqlite:///x"], "would be left behind"),
+                ({}, ["quorate.backup.store=s3://b/{name}"], "write {cluster}"),
                 ({}, ["controlPlane.statefulSet.persistence.volumeClaim.enabled=false"], "makes a Deployment"),
                 (of_statefulset({"persistence": {"dataVolume": [{"name": "data", "emptyDir": {}}]}}), [], "dataVolume"),
                 ({}, ["controlPlane.statefulSet.scheduling.podManagementPolicy=OrderedReady"], "set Parallel"),

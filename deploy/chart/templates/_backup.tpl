@@ -1,3 +1,16 @@
+{{- /* A store of the values, with NAMESPACE/NAME in place of {cluster}. Takes a list: the root, and the store. One
+       quorate.yaml serves many virtual clusters, so there the agent does that (adapters/kube/vcluster.hpp). */}}
+{{- define "quorate.ownStore" -}}
+{{- $root := first . }}
+{{- $store := last . | default "" | toString }}
+{{- with replace "{cluster}" "" $store | regexFind `(?i)\{ *(cluster|name|namespace|release) *\}` }}
+{{- fail (printf "%s: a store cannot have %s, so all clusters would share it; write {cluster}, which stands for NAMESPACE/NAME" $store .) }}
+{{- end }}
+{{- if $root.InVCluster }}{{ $store }}
+{{- else }}{{ replace "{cluster}" (printf "%s/%s" $root.Release.Namespace (include "quorate.name" $root)) $store }}
+{{- end }}
+{{- end }}
+
 {{- /* quorate.backup; without a schedule there, what vCluster's snapshots.auto asks for. */}}
 {{- define "quorate.backup" -}}
 {{- $backup := deepCopy .Values.quorate.backup }}
@@ -17,6 +30,7 @@
 {{- $backup = mergeOverwrite $backup (dict "schedule" $auto.schedule "timeZone" ($auto.timezone | default "")
       "store" (dig "storage" "s3" "url" "" $auto) "credentials" ($credential.secretName | default "") "keep" (join "," $keep)) }}
 {{- end }}
+{{- range $one := compact (list $backup $backup.second) }}{{ $_ := set $one "store" (include "quorate.ownStore" (list $ $one.store)) }}{{ end }}
 {{- /* Earlier charts had the default `withIdentity: false` and no withoutIdentity, and --reuse-values keeps those
        defaults. Only beside the newer default is `false` the word of a person. */}}
 {{- $isUnwanted := or $backup.withoutIdentity (and (hasKey $backup "withoutIdentity") (eq (toString $backup.withIdentity) "false")) }}
@@ -199,7 +213,7 @@ release: {{ include "quorate.name" . }}
 {{- $from := .Values.quorate.beginFrom }}
 {{- /* A single file is no store in which a backup could go on. */}}
 {{- if and $from.store (not (regexMatch `\.(age|db|gz|tar|tgz|zip|zst)$` $from.store)) }}
-{{- $settings = merge $settings (dict "former_store" $from.store "secret" ($from.credentials | default "")) }}
+{{- $settings = merge $settings (dict "former_store" (include "quorate.ownStore" (list . $from.store)) "secret" ($from.credentials | default "")) }}
 {{- end }}
 {{- end }}
 {{- if $backup.withIdentity }}{{ $_ := set $settings "with_identity" true }}{{ end }}
@@ -211,7 +225,7 @@ release: {{ include "quorate.name" . }}
 
 {{- /* quorate.beginFrom, as the variables of adapters/places/pod/beginning.hpp. */}}
 {{- define "quorate.beginVariables" -}}
-{{- $from := .Values.quorate.beginFrom }}
+{{- $from := merge (dict "store" (include "quorate.ownStore" (list . .Values.quorate.beginFrom.store))) .Values.quorate.beginFrom }}
 {{- if and $from.empty $from.store }}
 {{- fail "quorate.beginFrom: both store and empty are set; keep store to restore a backup, or empty to begin without data" }}
 {{- end }}

@@ -62,6 +62,29 @@ release: {{ include "quorate.name" . }}
 {{- end }}
 {{- end -}}
 
+{{/* The owner's annotations of a pod, and the one with which the cluster autoscaler may remove a node despite these
+     emptyDirs. Takes a list: those annotations, and the names of the volumes that hold no data. */}}
+{{- define "quorate.evictable" -}}
+{{- $key := "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes" -}}
+{{- $owners := deepCopy (first . | default dict) -}}
+{{- toYaml (set $owners $key (concat (get $owners $key | toString | splitList ",") (last .) | compact | uniq | join ",")) -}}
+{{- end -}}
+
+{{/* Annotations that make the proxy of a mesh a native sidecar, which Kubernetes ends only after etcd. Takes the owner's
+     annotations, whose choice stays. Linkerd has renamed its annotation twice, and the newest name prevails
+     [linkerd2 pkg/inject/inject.go]. */}}
+{{- define "quorate.nativeProxies" -}}
+{{- $linkerd := list -}}
+{{- range list "config" "config.alpha" "config.beta" }}{{ $linkerd = append $linkerd (print . ".linkerd.io/proxy-enable-native-sidecar") }}{{ end -}}
+{{- $annotations := dict -}}
+{{- range $names := list (list "sidecar.istio.io/nativeSidecar") $linkerd -}}
+{{- $choice := "true" -}}
+{{- range reverse $names }}{{ if hasKey ($ | default dict) . }}{{ $choice = get $ . | toString }}{{ end }}{{ end -}}
+{{- range $names }}{{ $_ := set $annotations . $choice }}{{ end -}}
+{{- end -}}
+{{- toYaml $annotations -}}
+{{- end -}}
+
 {{/* The enabled stores, separated by spaces. */}}
 {{- define "quorate.storesOn" -}}
 {{- $store := .Values.controlPlane.backingStore -}}

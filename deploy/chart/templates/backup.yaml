@@ -24,10 +24,8 @@ spec:
       labels:
         {{- include "quorate.podLabels" (dict "selector" (include "quorate.backupSelector" .) "labels" $set.pods.labels
               "path" "controlPlane.statefulSet.pods.labels") | nindent 8 }}
-      {{- with $set.pods.annotations }}
       annotations:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
+        {{- include "quorate.evictable" (list $set.pods.annotations (list "run" "tmp")) | nindent 8 }}
     spec:
       # The agents' account, because policies such as OpenShift's are bound to it. Its token is not mounted.
       serviceAccountName: {{ $name }}

@@ -54,9 +54,13 @@ spec:
       annotations:
         checksum/config: {{ include "quorate.configHash" . }}
         kubectl.kubernetes.io/default-container: quorate
-        {{- with $set.pods.annotations }}
-        {{- toYaml . | nindent 8 }}
+        {{- $dataless := concat (list "run" "tmp" "backup-credentials") (empty $beside.command | ternary list (list "control-plane" "control-plane-tmp")) }}
+        {{- $ofPods := include "quorate.evictable" (list $set.pods.annotations $dataless) | fromYaml }}
+        {{- /* An older Kubernetes would take a native sidecar for an init container that never ends. */}}
+        {{- if semverCompare ">=1.29.0-0" .Capabilities.KubeVersion.Version }}
+        {{- $_ := merge $ofPods (include "quorate.nativeProxies" $ofPods | fromYaml) }}
         {{- end }}
+        {{- toYaml $ofPods | nindent 8 }}
     spec:
       serviceAccountName: {{ $name }}
       # Only the agent's container mounts the ServiceAccount token (see below).

@@ -9,6 +9,11 @@
 {{- end -}}
 {{- end -}}
 
+{{/* The owner's PostgreSQL or MySQL; empty if there is none. */}}
+{{- define "vcluster.externalDatabase" -}}
+{{- with (((.Values.controlPlane).backingStore).database).external }}{{ if .enabled }}{{ toYaml . }}{{ end }}{{ end -}}
+{{- end -}}
+
 {{/* Fails for values that cannot work in vCluster's pods, or that would leave data behind. */}}
 {{- define "vcluster.refuseValues" -}}
 {{- $stores := (.Values.controlPlane).backingStore | default dict -}}
@@ -17,16 +22,20 @@
 {{- $external := include "vcluster.externalEtcd" . | fromYaml -}}
 {{- $migrate := "controlPlane.backingStore.etcd.embedded.migrateFromDeployedEtcd" -}}
 {{- $former := ternary "etcd.external" (ternary "etcd.deploy" "" (true | and (($stores.etcd).deploy).enabled | eq true)) (not (empty $external)) -}}
+{{- $database := include "vcluster.externalDatabase" . | fromYaml -}}
+{{- if $database }}{{ $former = "database.external" }}{{ end -}}
 {{- if (($stores.etcd).embedded).enabled -}}
 {{- fail "controlPlane.backingStore.etcd.embedded.enabled: true selects vCluster's own embedded etcd, whose data Quorate would not see; remove it for a new virtual cluster, or restore a snapshot of that etcd with quorate.beginFrom" -}}
-{{- else if or (($stores.database).external).enabled (($stores.database).embedded).dataSource -}}
-{{- fail "controlPlane.backingStore.database: the pods take over only the SQLite file on their volume, and this database would be left behind; see docs/migration.md#into-kubernetes" -}}
+{{- else if (($stores.database).embedded).dataSource -}}
+{{- fail "controlPlane.backingStore.database.embedded.dataSource: the pods take over only /data/state.db, and this database would be left behind; for PostgreSQL or MySQL, move the value to database.external, and see docs/kubernetes/vcluster.md#move-in" -}}
 {{- else if (($stores.etcd).embedded).migrateFromDeployedEtcd -}}
 {{- if not $former -}}
-{{- fail (printf "%s: true, but the values name no etcd to copy; add --values with the vcluster.yaml that enables etcd.deploy or etcd.external" $migrate) -}}
+{{- fail (printf "%s: true, but the values name no etcd to copy; add --values with the vcluster.yaml that enables etcd.deploy, etcd.external or database.external" $migrate) -}}
+{{- else if and $database (or $database.identityProvider (not (regexMatch "^(postgres|postgresql|mysql)://" (toString $database.dataSource)))) -}}
+{{- fail "controlPlane.backingStore.database.external.dataSource: the agent needs the whole address with the password, and uses no connector or identityProvider; set postgres://USER:PASSWORD@HOST/DATABASE or mysql://USER:PASSWORD@tcp(HOST:3306)/DATABASE" -}}
 {{- end -}}
 {{- else if and $former (not ($quorate.deployedEtcd).abandoned) -}}
-{{- fail (printf "controlPlane.backingStore.%s.enabled: the data is in that etcd, and the one in the pods would start empty; add --set %s=true to copy all of its data and end all writes to it, or --set quorate.deployedEtcd.abandoned=true to start without it" $former $migrate) -}}
+{{- fail (printf "controlPlane.backingStore.%s.enabled: the data is in that store, and the etcd in the pods would start empty; add --set %s=true to copy all of its data and end all writes to it, or --set quorate.deployedEtcd.abandoned=true to start without it" $former $migrate) -}}
 {{- end -}}
 {{- if eq (toString (($set.persistence).volumeClaim).enabled) "false" | and (not ($set.persistence).volumeClaimTemplates) -}}
 {{- fail "controlPlane.statefulSet.persistence.volumeClaim.enabled: false makes a Deployment, whose pods lose their data; set it to true" -}}

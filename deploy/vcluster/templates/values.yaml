@@ -13,8 +13,9 @@
 {{- $prefix := "quorate-agent-" -}}
 {{- $labels := dict "app.kubernetes.io/name" "quorate" "app.kubernetes.io/component" "agent" -}}
 {{- $external := include "quorate.migrates" $agent | empty | ternary "" (include "vcluster.externalEtcd" .) | fromYaml -}}
+{{- $database := include "quorate.migrates" $agent | empty | ternary "" (include "vcluster.externalDatabase" .) | fromYaml -}}
 {{- /* vCluster's container has the token of the account, and so has the agent's without a volume. */ -}}
-{{- $unneeded := empty $external | ternary (list "account") (list "account" "deployed-etcd") -}}
+{{- $unneeded := empty (or $external $database) | ternary (list "account") (list "account" "deployed-etcd") -}}
 
 {{- /* No values file can add a ConfigMap, so the agent's files are annotations of the pods. */ -}}
 {{- $annotations := dict -}}
@@ -33,6 +34,13 @@
 {{- if not (has .name $unneeded) }}{{ $volumes = append $volumes (merge (dict "name" (print $prefix .name)) $volume) }}{{ end -}}
 {{- end -}}
 
+{{- /* The emptyDirs of vCluster's chart hold programs, logs and copies of Secrets [vCluster v0.36.1 statefulset.yaml]. */ -}}
+{{- $dataless := list "binaries" "certs" "helm-cache" "plugins" "tmp" "vcluster-logs" -}}
+{{- range $volumes }}{{ if and (hasPrefix $prefix .name) (hasKey . "emptyDir") }}{{ $dataless = append $dataless .name }}{{ end }}{{ end -}}
+{{- $ownersAnnotations := ($owners.pods).annotations | default dict -}}
+{{- $_ := merge $annotations (include "quorate.nativeProxies" $ownersAnnotations | fromYaml)
+      (pick (include "quorate.evictable" (list $ownersAnnotations $dataless) | fromYaml) "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes") -}}
+
 {{- $container := include "quorate.container" $agent | fromYamlArray | first -}}
 {{- /* vCluster has its own files in /data/pki and /data/etcd, so the agent's /data is a folder of the volume. */ -}}
 {{- $mounts := list (dict "name" "data" "mountPath" "/data" "subPath" "quorate") (dict "name" "data" "mountPath" "/run/vcluster-data") -}}
@@ -44,7 +52,12 @@
       (dict "name" "QUORATE_VCLUSTER_DATA" "value" "/run/vcluster-data") -}}
 {{- range $container.env -}}
 {{- if and $external (eq .name "QUORATE_DEPLOYED_ETCD") }}{{ $_ := set . "value" (print "https://" (trimPrefix "https://" $external.endpoint)) }}{{ end -}}
-{{- $env = append $env . -}}
+{{- if not (and $database (eq .name "QUORATE_DEPLOYED_ETCD")) }}{{ $env = append $env . }}{{ end -}}
+{{- end -}}
+{{- /* The address of the database has its password, so the agent reads the address from vCluster's own Secret. */ -}}
+{{- if $database -}}
+{{- $mounts = append $mounts (dict "name" "vcluster-config" "mountPath" "/run/vcluster-config" "readOnly" true) -}}
+{{- $env = append $env (dict "name" "QUORATE_DATABASE_VALUES" "value" "/run/vcluster-config/config.yaml") -}}
 {{- end -}}
 {{- /* The owner's mounts hold a shared store, a key, or the certificates of the former etcd. Those go below another
        folder, because their usual place is /etc/quorate. */ -}}
@@ -69,6 +82,15 @@
 {{- $mounts = append $mounts . -}}
 {{- end -}}
 {{- end -}}
+{{- range $value, $file := pick $database "caFile" "certFile" "keyFile" -}}
+{{- $isMounted := empty $file -}}
+{{- range ($owners.persistence).addVolumeMounts -}}
+{{- if and (has . $mounts) (hasPrefix (printf "%s/" (trimSuffix "/" .mountPath)) (print $file "/")) }}{{ $isMounted = true }}{{ end -}}
+{{- end -}}
+{{- if not $isMounted -}}
+{{- fail (printf "controlPlane.backingStore.database.external.%s: the agent cannot read %q; mount it with controlPlane.statefulSet.persistence.addVolumeMounts, outside of /data, /tmp and /etc/quorate" $value $file) -}}
+{{- end -}}
+{{- end -}}
 {{- /* The user of vCluster's container, which reads the client certificate and owns the SQLite file. vCluster's
        default is root, and null leaves the choice to the pod or the platform. */ -}}
 {{- $user := pick (($owners.security).containerSecurityContext | default dict) "runAsUser" "runAsGroup" "runAsNonRoot" "seccompProfile" -}}
@@ -89,7 +111,9 @@
 
 {{- $advanced := dict "headlessService" (dict "labels" (pick $labels "app.kubernetes.io/name")) -}}
 {{- if $agent.Values.quorate.podDisruptionBudget.enabled -}}
-{{- $_ := set $advanced "podDisruptionBudget" (dict "enabled" true "maxUnavailable" 1) -}}
+{{- /* A pod is not ready while vCluster's container fails, whatever etcd does. By default such pods block each drain. */ -}}
+{{- $policy := (((.Values.controlPlane).advanced).podDisruptionBudget).unhealthyPodEvictionPolicy | default "AlwaysAllow" -}}
+{{- $_ := set $advanced "podDisruptionBudget" (dict "enabled" true "maxUnavailable" 1 "unhealthyPodEvictionPolicy" $policy) -}}
 {{- end -}}
 {{- with $agent.Values.quorate.image.pullSecrets -}}
 {{- $secrets := ((($.Values.controlPlane).advanced).serviceAccount).imagePullSecrets | default list -}}
@@ -104,21 +128,28 @@
       (dict "apiGroups" (list "") "resources" (list "pods/status") "verbs" (list "patch"))) -}}
 {{- $pki := "/data/quorate/pki/etcd" -}}
 {{- $off := dict "enabled" false -}}
+{{- $databases := dict "embedded" $off -}}
+{{- if include "vcluster.externalDatabase" . }}{{ $_ := set $databases "external" $off }}{{ end -}}
+{{- $replicas := include "quorate.replicas" $agent | int64 -}}
 # Values for vCluster's own chart that run etcd and Quorate's agent in its pods. Give this file last:
 #
 #   vcluster create NAME --values quorate.yaml
 #
 # `helm template` of the chart quorate-vcluster has written it. See docs/kubernetes/vcluster.md.
+{{- if and (gt $replicas 0) (lt $replicas 3) }}
+#
+# With fewer than three replicas, each change of the values stops writes until the pods are back. So does the scale-down.
+{{- end }}
 {{ dict
     "rbac" (dict "role" (dict $rulesKey (uniq $rules)))
     "controlPlane" (dict
       "advanced" $advanced
       "backingStore" (dict
-        "database" (dict "embedded" $off)
+        "database" $databases
         "etcd" (dict "deploy" $off "external" (dict "enabled" true "endpoint" "127.0.0.1:2379" "tls"
           (dict "caFile" (print $pki "/ca.crt") "certFile" (print $pki "/client.crt") "keyFile" (print $pki "/client.key")))))
       "statefulSet" (dict
-        "highAvailability" (dict "replicas" (include "quorate.replicas" $agent | int64))
+        "highAvailability" (dict "replicas" $replicas)
         "labels" $labels
         "pods" (dict "labels" $labels "annotations" $annotations)
         "scheduling" $scheduling

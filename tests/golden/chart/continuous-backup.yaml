@@ -220,6 +220,8 @@ spec:
         app.kubernetes.io/component: backup
         release: q
         q-backup: "true"
+      annotations:
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: run,tmp
     spec:
       # The agents' account, because policies such as OpenShift's are bound to it. Its token is not mounted.
       serviceAccountName: q

@@ -36,6 +36,11 @@
 # +  replicas: 5
 #    serviceName: q-headless
 # ...
+#          kubectl.kubernetes.io/default-container: quorate
+# -        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: run,tmp,backup-credentials
+# +        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: run,tmp,backup-credentials,control-plane,control-plane-tmp
+#          config.alpha.linkerd.io/proxy-enable-native-sidecar: "true"
+# ...
 #            type: RuntimeDefault
 # +      initContainers:
 # +        - image: localhost/first:1

@@ -475,6 +475,11 @@ spec:
       annotations:
         checksum/config: a88423e7deb64d8f
         kubectl.kubernetes.io/default-container: quorate
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: run,tmp,backup-credentials
+        config.alpha.linkerd.io/proxy-enable-native-sidecar: "true"
+        config.beta.linkerd.io/proxy-enable-native-sidecar: "true"
+        config.linkerd.io/proxy-enable-native-sidecar: "true"
+        sidecar.istio.io/nativeSidecar: "true"
         tier: store
     spec:
       serviceAccountName: q
@@ -630,7 +635,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: q-r5e10efd15
+  name: q-rc60f6cd02
   namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate

@@ -319,6 +319,11 @@ spec:
       annotations:
         checksum/config: 257aefbf15741747
         kubectl.kubernetes.io/default-container: quorate
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: run,tmp,backup-credentials
+        config.alpha.linkerd.io/proxy-enable-native-sidecar: "true"
+        config.beta.linkerd.io/proxy-enable-native-sidecar: "true"
+        config.linkerd.io/proxy-enable-native-sidecar: "true"
+        sidecar.istio.io/nativeSidecar: "true"
     spec:
       serviceAccountName: q
       # Only the agent's container mounts the ServiceAccount token (see below).

@@ -56,6 +56,7 @@ metadata:
   name: {{ $name }}
 spec:
   maxUnavailable: {{ .maxUnavailable }}
+  unhealthyPodEvictionPolicy: {{ .unhealthyPodEvictionPolicy }}
   selector: {matchLabels: {{ toJson $selector }}}
 {{- end }}
 ---
