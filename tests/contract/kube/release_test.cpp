@@ -11,6 +11,8 @@
 #include "adapters/kube/client_secret.hpp"
 #include "adapters/kube/pki.hpp"
 #include "adapters/kube/quantity.hpp"
+#include "adapters/kube/store.hpp"
+#include "adapters/kube/vcluster.hpp"
 #include "tests/contract/kube/api_server.hpp"
 #include "tests/support/environment.hpp"
 #include "tests/support/text_of.hpp"
@@ -80,7 +82,7 @@ class Release : public testing::Test {
                                      "KUBECACHEDIR=" + (controllers.dir / "cache").string(),
                                      "PATH=" + controllers.dir.path().string() + ":" +
                                          ApiServer::program().parent_path().string() + ":" +
-                                         variable("QUORATE_KUBE_DIR") + "/helm"});
+                                         variable("QUORATE_KUBE_DIR") + "/" + helm_part});
         words.insert(words.end(), {"--namespace", space});
         return quorate::test::run(words);
     }
@@ -118,6 +120,8 @@ class Release : public testing::Test {
         return out;
     }
 
+    // A folder of tools/kube-versions. Helm 4 applies on the server, and Helm 3 does not.
+    std::string helm_part = variable("QUORATE_HELM").empty() ? "helm4" : variable("QUORATE_HELM");
     const std::string space = test::fresh_name();
     const std::string chart = variable("QUORATE_ROOT") + "/deploy/chart";
     quorate::test::TempDir dir;
@@ -366,6 +370,16 @@ TEST_F(ClientSecret, ServesAnApiServerThatPicksUpARenewalWithoutARestart) {
         << quorate::test::text_of(access.ca.parent_path().parent_path() / "apiserver.log", 4'000);
 }
 
+TEST(VirtualCluster, HasItsOwnNameInItsStoresAndNowhereElse) {
+    const Json file{{"QUORATE_BEGIN_FROM", "s3://b/{cluster}"},
+                    {"QUORATE_BEGIN_BEFORE_DELETE", "{cluster}"}};
+    Json statefulset{{"metadata", {{"name", "vc"}, {"namespace", "team"}}}};
+    statefulset["spec"]["template"]["metadata"]["annotations"]["quorate/file.a"] = file.dump();
+    EXPECT_EQ(Json::parse(config_files_in_vcluster(statefulset)["a"]),
+              Json({{"QUORATE_BEGIN_FROM", "s3://b/team/vc"},
+                    {"QUORATE_BEGIN_BEFORE_DELETE", "{cluster}"}}));
+}
+
 // --- Resize --------------------------------------------------------------------------------------
 
 TEST(Quantity, IsReadAsKubernetesWritesIt) {
@@ -418,6 +432,38 @@ TEST_F(Release, IsResizedOnlyWhenItCanBeAndHelmKeepsTheNewSize) {
     EXPECT_EQ(object("statefulsets", "q")["spec"], spec);
 }
 
+// --- Helm after the plugin -----------------------------------------------------------------------
+
+struct AfterThePlugin : Release, testing::WithParamInterface<const char*> {
+    AfterThePlugin() { helm_part = GetParam(); }
+    Json spec() const { return object("statefulsets", "q")["spec"]; }
+    const std::string replicas = set + "highAvailability.replicas=";
+};
+INSTANTIATE_TEST_SUITE_P(Both, AfterThePlugin, testing::Values("helm", "helm4"));
+
+TEST_P(AfterThePlugin, HelmScalesWhatWasPausedAndResumed) {
+    must(helm(replicas + "3"));
+    must({"kubectl-quorate", "pause"});
+    must({"kubectl-quorate", "resume"});
+    must(helm(replicas + "5"));
+    must({"kubectl-quorate", "pause"});
+    must({"helm", "rollback", "q"});
+    EXPECT_EQ(spec()["replicas"], 3);
+}
+
+TEST_P(AfterThePlugin, HelmChangesAndRemovesFieldsOfAReplacedStatefulSet) {
+    const std::string policy = set + "scheduling.podManagementPolicy=";
+    must(helm(replicas + "0," + policy + "OrderedReady," + set + "pods.labels.old=a"));
+    await("statefulsets", "q", "/status/observedGeneration", 1);
+    const std::string plan = must({"kubectl-quorate", "policy", "parallel"});
+    must({"kubectl-quorate", "policy", "parallel", "--approve", plan.substr(plan.size() - 13, 12)});
+    must({"helm", "upgrade", "q", chart, "--set", replicas + "0,quorate.image.tag=first"});
+    EXPECT_FALSE(spec()["template"]["metadata"]["labels"].contains("old"));
+    must(helm("quorate.image.tag=second"));
+    must({"helm", "rollback", "q"});
+    EXPECT_THAT(spec().dump(), HasSubstr("quorate:first"));
+}
+
 // --- Scaling -------------------------------------------------------------------------------------
 
 TEST_F(Release, IsScaledOnlyByAnExplicitReplicaCount) {
@@ -436,6 +482,29 @@ TEST_F(Release, IsScaledOnlyByAnExplicitReplicaCount) {
     must(helm(replicas + "1"));
     must(without_reuse);
     await("statefulsets", "q", "/spec/replicas", 1);
+}
+
+// No chart can take a field back from kubectl. The manual names this option.
+TEST_F(Release, ThatKubectlHasScaledIsScaledByHelm4WithForceConflicts) {
+    helm_part = "helm4";
+    const std::string replicas = set + "highAvailability.replicas=";
+    must(helm(replicas + "3"));
+    must({"kubectl", "scale", "statefulset/q", "--replicas=5"});
+    must(helm(replicas + "5"));
+    Words back = helm(replicas + "3");
+    EXPECT_THAT(run(back).err, HasSubstr(".spec.replicas"));
+    back.emplace_back("--force-conflicts");
+    must(back);
+    must(helm(replicas + "5"));
+}
+
+TEST_F(Release, ThatIsScaledToOneNewPodSaysThatWritesStop) {
+    must(helm(set + "highAvailability.replicas=3"));
+    await("pods", "q-0", "/metadata/name", "q-0");
+    must({"kubectl", "patch", "pod/q-0", "--patch", "metadata: {finalizers: [test/slow-end]}"});
+    EXPECT_THAT(must(helm(set + "highAvailability.replicas=1,quorate.image.tag=next")),
+                HasSubstr("writes stop"));
+    status_with("writes stop while a pod is replaced");
 }
 
 TEST_F(Release, KeepsAChosenEtcdUntilAnotherIsNamed) {
@@ -471,6 +540,35 @@ TEST_F(Release, ThatAQuotaRefusesGetsNoCommandIfItsPodsHaveAnUnknownContainer) {
     must({"kubectl", "patch", "statefulset/q", "--patch",
           "spec: {template: {spec: {containers: [{name: mesh, image: x/y}]}}}"});
     EXPECT_THAT(status_with("mesh"), Not(HasSubstr("set resources")));
+}
+
+TEST_F(Release, StatusNamesAProxyThatIsNoNativeSidecar) {
+    must(helm(set + "highAvailability.replicas=0"));
+    must(
+        {"kubectl", "patch", "statefulset/q", "--patch",
+         "spec: {replicas: 3, template: {spec: {containers: [{name: istio-proxy, image: x/y}]}}}"});
+    status_with("istio-proxy is not a native sidecar");
+}
+
+TEST_F(Release, StatusNamesAContainerThatFailsBesideEtcdAndTheDrainsThatItBlocks) {
+    must(helm(set + "highAvailability.replicas=3"));
+    create("{apiVersion: v1, kind: Node, metadata: {name: " + space + "}}");
+    const std::string serves = "{name: quorate, ready: true}";
+    for (const std::string pod : {"q-0", "q-1", "q-2"}) {
+        await("pods", pod, "/metadata/name", pod);
+        create("{apiVersion: v1, kind: Binding, metadata: {name: " + pod +
+               "}, target: {name: " + space + "}}");
+        set_status("pod/" + pod, "{containerStatuses: [" + serves + "]}");
+    }
+    set_status("pod/q-2",
+               "{conditions: [{type: Ready, status: 'False', lastTransitionTime: "
+               "'2020-01-01T00:00:00Z'}], containerStatuses: [" +
+                   serves +
+                   ", {name: syncer, restartCount: 2, state: {running: {}}, lastState: "
+                   "{terminated: {exitCode: 1, finishedAt: '" +
+                   micro_time(clock::wall()) + "'}}}]}");
+    EXPECT_THAT(status(), AllOf(HasSubstr("the container syncer keeps exiting with code 1"),
+                                HasSubstr("PodDisruptionBudget blocks drains")));
 }
 
 TEST_F(Release, StatusNamesEachObstacleBetweenAClaimAndARunningPod) {
