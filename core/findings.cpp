@@ -67,8 +67,12 @@ std::string with_likely_cause(const Facts& facts, std::string silence) {
 std::string step_to_mend(const Facts& facts) {
     if (!facts.disk || facts.disk->shape != DiskShape::whole) return {};
     if (!facts.disk->identity) return "put the file named identity back beside etcd's directory";
-    if (facts.disk->identity->ordinal != facts.settings.self)
-        return "mount each volume at its own replica";
+    if (const VolumeIdentity& identity = *facts.disk->identity;
+        identity.ordinal != facts.settings.self) {
+        const bool is_foreign = facts.record && identity.lineage != facts.record->lineage;
+        return "mount each volume at its own replica: the data of " + named({identity.ordinal}) +
+               (is_foreign ? " of another cluster" : "") + " is mounted here";
+    }
     if (const auto seen = remembered_of_self(facts); seen && facts.disk->last < seen->what.position)
         return "put this volume's latest data back, if you have it";
     return {};

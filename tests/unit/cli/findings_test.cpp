@@ -273,6 +273,17 @@ TEST_F(ProblemsWithoutSurvivor, BeginWithTheStepThatLosesNothing) {
                                      "etcd's directory (replica 1); otherwise bring it back"));
 }
 
+TEST_F(ProblemsWithoutSurvivor, SayWhoseEachSwappedVolumeIs) {
+    for (const std::uint32_t replica : {0U, 1U}) {
+        Facts& facts = agents[replica].facts;
+        facts.disk->shape = DiskShape::whole;
+        facts.disk->identity.emplace().ordinal = Ordinal{1 - replica};
+        facts.disk->identity->lineage = facts.record->lineage;
+    }
+    EXPECT_THAT(printed(), HasSubstr("the data of replica 1 is mounted here (replica 0); "));
+    EXPECT_THAT(printed(), HasSubstr("the data of replica 0 is mounted here (replica 1); "));
+}
+
 TEST_F(ProblemsWithoutSurvivor, LeadToARestoreWhenAllVolumesAreEmpty) {
     for (State& state : agents)
         state.facts.disk->shape = DiskShape::empty;
