@@ -12,6 +12,7 @@
 #include "tools/quorate/kubernetes/vcluster_marks.hpp"
 #include "tools/quorate/plugin/verbs.hpp"
 #include "tools/quorate/remote/cluster.hpp"
+#include "tools/quorate/remote/field_managers.hpp"
 
 namespace quorate::cli::kubectl {
 namespace {
@@ -66,7 +67,10 @@ struct ResumeArguments : CommonArguments {
 
 Result<Outcome> pause(const CommonArguments& arguments) {
     const auto cluster = QUORATE_TRY(Cluster::find(arguments));
-    if (cluster.replicas() == 0) return unchanged(cluster.name() + " is already paused");
+    if (cluster.replicas() == 0) {
+        QUORATE_TRY(give_up_fields(cluster));
+        return unchanged(cluster.name() + " is already paused");
+    }
     if (const std::string why = loses_data(cluster.statefulset()); !why.empty())
         return failure_of(FailureCause::refusal, cluster.name() + " cannot be paused: " + why);
     const Json claims = QUORATE_TRY(cluster.get({"persistentvolumeclaims"}));
@@ -82,6 +86,7 @@ Result<Outcome> pause(const CommonArguments& arguments) {
     std::cout << cluster.name() << " is pausing: its " << cluster.replicas()
               << " replicas will stop, but members and data are kept; resume with "
               << cluster.command("resume") << std::endl;
+    QUORATE_TRY(give_up_fields(cluster));
     return changed();
 }
 
@@ -96,6 +101,7 @@ Result<Outcome> resume(const ResumeArguments& arguments) {
             QUORATE_TRY(cluster.scale(cluster.statefulset(), cluster.replicas(), removed));
         std::cout << cluster.name() << " is not paused: " << cluster.replicas()
                   << " replicas are desired" << std::endl;
+        QUORATE_TRY(give_up_fields(cluster));
         return Outcome{is_paused_for_vcluster(cluster)};
     }
     if (const std::string pod = QUORATE_TRY(pod_of_vcluster_restore(cluster)); !pod.empty())
@@ -116,6 +122,7 @@ Result<Outcome> resume(const ResumeArguments& arguments) {
             "replica count with --replicas: a lower count would remove members");
     QUORATE_TRY(cluster.scale(cluster.statefulset(), *replicas, removed));
     std::cout << cluster.name() << " is resuming with " << *replicas << " replicas" << std::endl;
+    QUORATE_TRY(give_up_fields(cluster));
     return changed();
 }
 
