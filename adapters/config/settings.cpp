@@ -3,6 +3,7 @@
 #include <yaml-cpp/yaml.h>
 
 #include <algorithm>
+#include <cctype>
 #include <charconv>
 #include <set>
 #include <span>
@@ -21,10 +22,10 @@ constexpr Span span_max = hours(24 * 365);
 constexpr Bytes journal_least{std::uint64_t{1} << 20};  // a snapshot and a tail must fit
 
 using Arguments = std::vector<std::string>;
-using Field =
-    std::variant<Span Policy::*, bool Policy::*, Bytes Policy::*, Span Choices::*,
-                 std::uint32_t Choices::*, Bytes Choices::*, Arguments Choices::*,
-                 std::string Choices::*, std::optional<Bytes> Choices::*, bool Choices::*>;
+using Field = std::variant<Span Policy::*, bool Policy::*, Bytes Policy::*, Span Choices::*,
+                           std::uint32_t Choices::*, Bytes Choices::*, Arguments Choices::*,
+                           std::string Choices::*, std::optional<Bytes> Choices::*, bool Choices::*,
+                           MetricsAddress Choices::*>;
 
 struct Key {
     const char* name;
@@ -36,11 +37,27 @@ struct Key {
 constexpr Span none{};
 constexpr Span tick = milliseconds(1);
 
+// The settings that people change come first, and the timers that few people need come last.
 // clang-format off
 constexpr Key keys[] = {
+    {"quota",                &Choices::quota,               none, "size of the database at which etcd refuses writes; 2GiB if unset"},
+    {"metrics_address",      &Choices::metrics_address,     none, "where servers serve metrics and probes: 127.0.0.1, or 0.0.0.0 or :: for all addresses of the machine; a server with --bind stays on that address"},
+    {"local_backup",         &Choices::local_backup,        none, "on: the replicas keep a continuous backup in a tenth of their own disks, and in at most four times the quota"},
+    {"compaction",           &Policy::compacts,             none, "on: Quorate compacts history that nears the quota, later if kube-apiserver or etcd should; off: only after a NOSPACE alarm"},
+    {"defragment_after",     &Policy::defragment_after,     none, "how long much of a member's database file must be unused before the member restarts to defragment it; 0s never does"},
+    {"unresponsive_after",   &Policy::unresponsive_after,   tick, "how long a member may be unresponsive before it is replaced"},
+    {"election_timeout",     &Choices::election_timeout,    milliseconds(100), "etcd's election timeout, of which the heartbeat interval is a tenth"},
+    {"election_timeout_max", &Choices::election_timeout_max, none, "servers raise election_timeout up to this when their disks are slow"},
+    {"etcd_arguments",       &Choices::etcd_arguments,      none, "extra arguments for etcd; flags that quorate manages are refused"},
+    {"snapshot_count",       &Choices::snapshot_count,      none, "etcd's --snapshot-count"},
+    {"journal_bytes_max",    &Choices::journal_bytes_max,   none, "maximum size of each agent's journal"},
+    {"backup_store",         &Choices::backup_store,        none, "store for the continuous backup; set by quorate up --backup or quorate backup enable"},
+    {"backup_schedule",      &Choices::backup_schedule,     none, "when the backup takes a new snapshot: an interval (6h) or a cron schedule (@daily, 0 3 * * *); daily if unset"},
+    {"backup_keep",          &Choices::backup_keep,         none, "retention rules; the backup deletes snapshots that match none of them"},
+    {"backup_drill",         &Choices::backup_drill,        none, "when to test-restore the newest snapshot: an interval (7d) or a cron schedule (0 4 * * 0); needs disk space for two copies of the database and memory for a second etcd"},
+    {"backup_encrypt_to",    &Choices::backup_encrypt_to,   none, "age public keys used to encrypt the backup"},
     {"probe_period",         &Policy::probe_period,         milliseconds(10), "how often each replica's client port is probed"},
     {"heartbeat_period",     &Policy::heartbeat_period,     milliseconds(10), "how often an unchanged probe result is reported"},
-    {"unresponsive_after",   &Policy::unresponsive_after,   tick, "how long a member may be unresponsive before it is replaced"},
     {"stability_window",     &Policy::stability_window,     none, "delay before retrying a change after etcd reports an unhealthy cluster"},
     {"restart_backoff_min",  &Policy::restart_backoff_min,  tick, "initial delay before restarting etcd or the control plane"},
     {"restart_backoff_max",  &Policy::restart_backoff_max,  tick, "maximum delay before restarting etcd or the control plane"},
@@ -58,25 +75,11 @@ constexpr Key keys[] = {
     {"desired_wait",         &Choices::desired_wait,        none, "how long a stopping agent waits for the desired replica count before it treats the stop as a restart"},
     {"control_plane_grace",  &Choices::control_plane_grace, none, "time between SIGTERM and SIGKILL for the control plane"},
     {"damaged_after",        &Policy::damaged_after,        none, "how long etcd must exit in the same way at every start, while the other members serve, before its data is replaced; 0s never does"},
-    {"compaction",           &Policy::compacts,             none, "on: Quorate compacts history that nears the quota, later if kube-apiserver or etcd should; off: only after a NOSPACE alarm"},
-    {"defragment_after",     &Policy::defragment_after,     none, "how long much of a member's database file must be unused before the member restarts to defragment it; 0s never does"},
     {"slowest_rate",         &Policy::slowest_rate,         none, "the least that a member is expected to send, copy or read of its database in a second; timeouts grow with the database at this rate"},
     {"peers_wait",           &Policy::peers_wait,           none, "how long an agent waits, before starting etcd, for other agents to report what they know about its volume; 0s skips the check"},
     {"grace_period",         &Choices::grace_period,        none, "time between SIGTERM and SIGKILL for an agent"},
     {"agent_backoff_min",    &Choices::agent_backoff_min,   tick, "initial delay before restarting an agent"},
     {"agent_backoff_max",    &Choices::agent_backoff_max,   tick, "maximum delay before restarting an agent"},
-    {"snapshot_count",       &Choices::snapshot_count,      none, "etcd's --snapshot-count"},
-    {"journal_bytes_max",    &Choices::journal_bytes_max,   none, "maximum size of each agent's journal"},
-    {"quota",                &Choices::quota,               none, "size of the database at which etcd refuses writes; 2GiB if unset"},
-    {"election_timeout",     &Choices::election_timeout,    milliseconds(100), "etcd's election timeout, of which the heartbeat interval is a tenth"},
-    {"election_timeout_max", &Choices::election_timeout_max, none, "servers raise election_timeout up to this when their disks are slow"},
-    {"etcd_arguments",       &Choices::etcd_arguments,      none, "extra arguments for etcd; flags that quorate manages are refused"},
-    {"local_backup",         &Choices::local_backup,        none, "on: the replicas keep a continuous backup in a tenth of their own disks, and in at most four times the quota"},
-    {"backup_store",         &Choices::backup_store,        none, "store for the continuous backup; set by quorate up --backup or quorate backup enable"},
-    {"backup_schedule",      &Choices::backup_schedule,     none, "when the backup takes a new snapshot: an interval (6h) or a cron schedule (@daily, 0 3 * * *); daily if unset"},
-    {"backup_keep",          &Choices::backup_keep,         none, "retention rules; the backup deletes snapshots that match none of them"},
-    {"backup_drill",         &Choices::backup_drill,        none, "when to test-restore the newest snapshot: an interval (7d) or a cron schedule (0 4 * * 0); needs disk space for two copies of the database and memory for a second etcd"},
-    {"backup_encrypt_to",    &Choices::backup_encrypt_to,   none, "age public keys used to encrypt the backup"},
 };
 // clang-format on
 
@@ -96,10 +99,25 @@ Result<void> put(Span& field, const Key& key, const std::string& value) {
 }
 
 Result<void> put(bool& field, const Key& key, const std::string& value) {
-    // YAML 1.1, which Helm reads, makes true and false of on and off.
-    if (value != "on" && value != "off" && value != "true" && value != "false")
+    // The words of YAML 1.1, which Helm and Ansible read, and of systemd.
+    constexpr std::string_view on[] = {"on", "true", "yes", "y", "1"};
+    constexpr std::string_view off[] = {"off", "false", "no", "n", "0"};
+    std::string word = value;
+    for (char& letter : word)
+        letter = static_cast<char>(std::tolower(static_cast<unsigned char>(letter)));
+    if (!std::ranges::contains(on, word) && !std::ranges::contains(off, word))
         return bad_value(key.name, value, "on or off");
-    field = value == "on" || value == "true";
+    field = std::ranges::contains(on, word);
+    return {};
+}
+
+Result<void> put(MetricsAddress& field, const Key& key, const std::string& value) {
+    const std::string host = value == "localhost" ? "127.0.0.1" : value == "[::]" ? "::" : value;
+    if (host != "127.0.0.1" && host != "0.0.0.0" && host != "::")
+        return bad_value(key.name, value,
+                         "127.0.0.1, 0.0.0.0 or ::; the setting holds for all servers, and "
+                         "names no port");
+    field.host = host;
     return {};
 }
 
@@ -167,6 +185,7 @@ Result<void> put(std::string& field, const Key&, const std::string& value) {
     return {};
 }
 
+std::string text_of(const MetricsAddress& address) { return address.host; }
 std::string text_of(bool on) { return on ? "on" : "off"; }
 std::string text_of(Span span) { return to_text(span); }
 std::string text_of(std::uint32_t number) { return std::to_string(number); }
@@ -190,6 +209,7 @@ auto with_field(Choosable& choices, const Key& key, const Use& use) {
         auto operator()(bool Policy::*field) const { return use(choices.policy.*field); }
         auto operator()(Bytes Policy::*field) const { return use(choices.policy.*field); }
         auto operator()(bool Choices::*field) const { return use(choices.*field); }
+        auto operator()(MetricsAddress Choices::*field) const { return use(choices.*field); }
         auto operator()(Span Choices::*field) const { return use(choices.*field); }
         auto operator()(std::uint32_t Choices::*field) const { return use(choices.*field); }
         auto operator()(Bytes Choices::*field) const { return use(choices.*field); }

@@ -20,6 +20,12 @@
 
 namespace quorate::agent {
 
+// Where a server listens for scrapes: "127.0.0.1", "0.0.0.0" or "::".
+struct MetricsAddress {
+    std::string host = "127.0.0.1";
+    bool operator==(const MetricsAddress&) const = default;
+};
+
 struct Choices {
     Policy policy;
     Span grace_period = seconds(60);  // an agent that was asked to end is killed after it
@@ -33,6 +39,7 @@ struct Choices {
     Span election_timeout = seconds(1);  // as etcd's default
     Span election_timeout_max = seconds(5);
     std::vector<std::string> etcd_arguments;  // beside those that quorate manages
+    MetricsAddress metrics_address;
     bool local_backup = true;
     std::string backup_store;     // empty: no continuous backup
     std::string backup_schedule;  // empty: each day

@@ -82,6 +82,7 @@ TEST(Keys, EachSetsOneFieldAndReadsBack) {
                                   : key.key == "slowest_rate"      ? "3MiB"
                                   : key.key == "compaction"        ? "off"
                                   : key.key == "local_backup"      ? "off"
+                                  : key.key == "metrics_address"   ? "0.0.0.0"
                                   : key.key == "backup_store"      ? "file:///backup"
                                                                    : "777ms";
         EXPECT_EQ(why(set(choices, key.key, other)), "") << key.key;
