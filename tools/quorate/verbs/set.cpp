@@ -158,6 +158,7 @@ bool needs_restart(const agent::Choices& before, agent::Choices after) {
     after.agent_backoff_max = before.agent_backoff_max;
     after.control_plane_grace = before.control_plane_grace;
     after.election_timeout_max = before.election_timeout_max;
+    after.metrics_address = before.metrics_address;
     return after != before;
 }
 
