@@ -1,4 +1,5 @@
 #include "adapters/places/pod/first_process.hpp"
+#include "adapters/metrics/metrics.hpp"
 
 #include <sys/prctl.h>
 #include <sys/wait.h>
@@ -199,6 +200,9 @@ class FirstProcess {
             if (answer->body == agent::content_in_doubt_page) content_is_in_doubt_ = true;
             return *answer;
         }
+        if (path == "/metrics")
+            return {200, metrics::text_without_agent(spec_.self, etcd_runs()),
+                    metrics::content_type};
         if ((path == "/livez" || path == "/startupz") && etcd_runs())
             return {200, "etcd is running; its agent is away\n"};
         if (path == "/readyz" && !spec_.has_control_plane && !content_is_in_doubt_ && etcd_serves())
@@ -271,6 +275,7 @@ std::optional<ContainerSpec> container_to_run(const std::filesystem::path& confi
     if (!pod || pages_of_supervised_agent()) return std::nullopt;
     ContainerSpec spec{
         {"run", "--config", config}, paths_of(*pod), network_of(*pod), !command.empty()};
+    spec.self = pod->self;
     // The agent reports what is wrong with the owner's variables.
     if (const auto owners = owners_etcd().value_or(std::nullopt))
         if (use_owners_addresses(*owners, *pod, spec.network))

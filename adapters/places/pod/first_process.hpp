@@ -28,6 +28,7 @@ struct ContainerSpec {
     agent::Network network;
     bool has_control_plane = false;  // it ends with the agent, so the pod is not ready without one
     std::optional<agent::EtcdKeys> owners_keys = {};  // nullopt: etcd has the cluster's CA
+    Ordinal self = {};
 };
 
 // For the first process and for the agent, before anything else: until they listen for signals,
