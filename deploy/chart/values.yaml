@@ -243,6 +243,7 @@ quorate:
     rules:
       enabled: false
       scope: release  # all: one set of alerts for the releases of all namespaces; enable it in only one
+      # scope: servers  # the alerts of clusters on servers instead, as in the packages
       labels: {}
     dashboard:
       enabled: false
