@@ -5,41 +5,34 @@
 #include <prometheus/registry.h>
 #include <prometheus/text_serializer.h>
 
+#include "adapters/metrics/catalog.hpp"
+
 namespace quorate::metrics {
 
 struct BackupMetrics::Families {
-    prometheus::Gauge& time(const std::string& name, const std::string& help) {
+    prometheus::Gauge& gauge(const Listed& metric) {
         return prometheus::BuildGauge()
-            .Name(name)
-            .Help(help + ", as Unix time in seconds; 0 if never")
+            .Name(metric.name())
+            .Help(metric.help())
+            .Register(registry)
+            .Add({});
+    }
+    prometheus::Counter& counter(const Listed& metric) {
+        return prometheus::BuildCounter()
+            .Name(metric.name())
+            .Help(metric.help())
             .Register(registry)
             .Add({});
     }
 
     prometheus::Registry registry;
-    prometheus::Gauge& snapshot =
-        time("quorate_backup_snapshot_timestamp_seconds", "when the last snapshot was taken");
-    prometheus::Gauge& stored = time("quorate_backup_stored_timestamp_seconds",
-                                     "time up to which all changes have been backed up");
-    prometheus::Gauge& proven = time("quorate_backup_proven_timestamp_seconds",
-                                     "when the backup's hash last matched a member's");
-    prometheus::Gauge& drill = time("quorate_backup_drill_timestamp_seconds",
-                                    "when a restore drill of the newest snapshot last succeeded");
-    prometheus::Gauge& drill_failed = prometheus::BuildGauge()
-                                          .Name("quorate_backup_drill_failed")
-                                          .Help("1 when the last restore drill failed")
-                                          .Register(registry)
-                                          .Add({});
-    prometheus::Gauge& snapshot_size = prometheus::BuildGauge()
-                                           .Name("quorate_backup_snapshot_bytes")
-                                           .Help("size of the last snapshot in the backup store")
-                                           .Register(registry)
-                                           .Add({});
-    prometheus::Counter& bytes = prometheus::BuildCounter()
-                                     .Name("quorate_backup_stored_bytes_total")
-                                     .Help("bytes written to the backup store")
-                                     .Register(registry)
-                                     .Add({});
+    prometheus::Gauge& snapshot = gauge("quorate_backup_snapshot_timestamp_seconds");
+    prometheus::Gauge& stored = gauge("quorate_backup_stored_timestamp_seconds");
+    prometheus::Gauge& proven = gauge("quorate_backup_proven_timestamp_seconds");
+    prometheus::Gauge& drill = gauge("quorate_backup_drill_timestamp_seconds");
+    prometheus::Gauge& drill_failed = gauge("quorate_backup_drill_failed");
+    prometheus::Gauge& snapshot_size = gauge("quorate_backup_snapshot_bytes");
+    prometheus::Counter& bytes = counter("quorate_backup_stored_bytes_total");
 };
 
 namespace {

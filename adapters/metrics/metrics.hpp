@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "core/model/decision.hpp"
@@ -10,6 +11,11 @@
 #include "core/rules/claims.hpp"
 
 namespace quorate::metrics {
+
+inline constexpr const char* content_type = "text/plain; version=0.0.4";
+
+// The page of a replica whose agent does not answer.
+std::string text_without_agent(Ordinal self, bool etcd_runs);
 
 struct BackupSummary {
     bool enabled = false;
@@ -28,6 +34,8 @@ class Metrics {
     void decided(const Decision& decision);
     void state_is(const State& state);
     void ready_is(bool ready);
+    void etcd_metrics_are(bool included);
+    void disk_has_free(std::optional<Bytes> free);  // nullopt: not measured
     // As far as the evidence of this replica goes.
     void claims_are(const std::vector<ClaimVerdict>& claims);
     // In data that this replica has set aside, or in the backup that it has read.

@@ -25,6 +25,13 @@ TEST(Parked, IsOneForEveryCauseToWaitForAPerson) {
             << parked(one.state())->reason;
 }
 
+// Otherwise the alert on missing replicas would fire for good once a server was replaced.
+TEST(DesiredReplicas, LeaveOutVacantOrdinals) {
+    State state = test::state();
+    state.facts.desired = Desired{.replicas = 4, .vacant = 0b10};
+    EXPECT_THAT(members_compared(state), HasSubstr("quorate_desired_replicas{replica=\"0\"} 3"));
+}
+
 TEST(Backup, SaysHowFarItIsAndWhenItWasProven) {
     BackupMetrics metrics;
     EXPECT_THAT(metrics.text(), HasSubstr("quorate_backup_stored_timestamp_seconds 0"));
