@@ -7,6 +7,7 @@
 #include "adapters/agent/certificates.hpp"
 #include "adapters/agent/control_plane.hpp"
 #include "adapters/agent/db_reader.hpp"
+#include "adapters/agent/etcd_metrics.hpp"
 #include "adapters/agent/health/claim_checks.hpp"
 #include "adapters/agent/health/replica_health.hpp"
 #include "adapters/agent/inbox.hpp"
@@ -113,10 +114,12 @@ class Agent {
         : config_(config),
           settings_(settings_of(config)),
           log_(std::move(log)),
-          reporter_(loop_, config_, settings_, place, *log_,
-                    {[this]() -> const State& { return inbox_.state(); },
-                     [this] { return status_extras(); },
-                     [this]() -> ClaimChecks& { return claim_checks_; }, poster()}),
+          reporter_(
+              loop_, config_, settings_, place, *log_,
+              {[this]() -> const State& { return inbox_.state(); },
+               [this] { return status_extras(); },
+               [this]() -> ClaimChecks& { return claim_checks_; }, poster(),
+               std::bind_front(fetch_etcd_metrics, config_.network, etcd_keys_of(config_).client)}),
           probing_(loop_, config_, settings_, *log_, poster()),
           tasks_(loop_, command_threads),
           health_(loop_, config_, tasks_, probing_.members, probing_.prober, health_hooks()),
@@ -308,6 +311,7 @@ class Agent {
             health_.post_sync_time();
             probing_.prober.syncs_take(health_.sync_time_so_far());
             probing_.prober.disk_has_free(health_.disk_free());
+            reporter_.metrics().disk_has_free(health_.disk_free());
             probing_.prober.live_data_takes(db_reader_.live_size());
             probing_.prober.backup_has_read(read_by_backups());
             follow_state();  // indexes change without events; this shows them to people

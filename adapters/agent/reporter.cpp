@@ -18,6 +18,8 @@ namespace quorate::agent {
 namespace {
 
 constexpr Span jump_worth_logging = seconds(10);
+// However often the port is scraped, etcd is asked only once in this time.
+constexpr Span etcd_metrics_kept = seconds(1);
 
 // This member's list of members may be from before a rebuild, so the record must agree.
 bool has_desired_size(const Facts& facts) {
@@ -49,13 +51,15 @@ Reporter::Reporter(Loop& loop, const AgentConfig& config, const Settings& settin
       place_(place),
       log_(log),
       hooks_(std::move(hooks)),
-      metrics_(config.self) {
+      metrics_(config.self),
+      etcd_metrics_(etcd_metrics_tasks_, hooks_.etcd_metrics, etcd_metrics_kept),
+      etcd_metrics_tasks_(loop, 1) {
     if (config.control_plane) metrics_.control_plane_is(false, 0);
 }
 
 Result<void> Reporter::start() {
     auto pages = http::Server::start(loop_, config_.network.pages,
-                                     {[this](const http::Call& call) { return page(call.path); }});
+                                     {.answer_later = std::bind_front(&Reporter::answer, this)});
     if (pages)
         pages_ = std::move(*pages);
     else
@@ -70,6 +74,7 @@ Result<void> Reporter::start() {
 
 void Reporter::stop() {
     pages_.reset();
+    etcd_metrics_tasks_.stop();
     service_.reset();
 }
 
@@ -167,7 +172,21 @@ void Reporter::tick(Instant now) {
         log_.line(log::Level::warning, notice.text);
         if (const auto notices = place_.notices()) notices->report(std::move(notice));
     }
+    for (Notice& notice : problem_ends_.news(findings, now)) {
+        log_.line(log::Level::info, notice.text);
+        if (const auto notices = place_.notices()) notices->report(std::move(notice));
+    }
     if (place_.conditions()) judge_health(findings, prompt, now);
+}
+
+void Reporter::answer(const http::Call& call, http::Respond respond) {
+    if (call.path != "/metrics") return respond(page(call.path));
+    etcd_metrics_.get([this, respond = std::move(respond)](const http::Page& of_etcd) {
+        metrics_.etcd_metrics_are(of_etcd.status == 200);
+        http::Page all = page("/metrics");
+        all.body += of_etcd.body;
+        respond(all);
+    });
 }
 
 http::Page Reporter::page(std::string_view path) {
@@ -192,7 +211,7 @@ http::Page Reporter::page(std::string_view path) {
                             .continuous = !now.backup.store.empty() && now.backup.continuous,
                             .has_problem = !problems_of(now.backup).empty(),
                             .next_snapshot = now.backup.progress.next_snapshot});
-        return {200, metrics_.text() + backup_metrics(now.backup), "text/plain; version=0.0.4"};
+        return {200, metrics_.text() + backup_metrics(now.backup), metrics::content_type};
     }
     const Beside beside = !now.control_plane           ? Beside::nothing
                           : now.control_plane->running ? Beside::running

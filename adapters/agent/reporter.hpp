@@ -8,9 +8,10 @@
 #include <string>
 #include <string_view>
 
+#include "adapters/agent/problem_ends.hpp"
 #include "adapters/agent/service.hpp"
 #include "adapters/clock/clock.hpp"
-#include "adapters/http/server.hpp"
+#include "adapters/http/shared_page.hpp"
 #include "adapters/log/log.hpp"
 #include "adapters/metrics/metrics.hpp"
 #include "adapters/places/place.hpp"
@@ -27,7 +28,8 @@ class Reporter {
         std::function<const State&()> state;
         std::function<StatusExtras()> extras;
         std::function<ClaimChecks&()> checks;
-        std::function<void(Observation)> post;  // what a person has asked for
+        std::function<void(Observation)> post;     // what a person has asked for
+        std::function<http::Page()> etcd_metrics;  // blocks, and is called on a worker thread
     };
     Reporter(Loop& loop, const AgentConfig& config, const Settings& settings, const Place& place,
              log::Log& log, Hooks hooks);
@@ -42,7 +44,7 @@ class Reporter {
     void decided(const Record& record);
     void peer_reported(Ordinal peer);
     void publish();
-    // Call it every second. Announces new problems, and jumps of the system clock.
+    // Call it every second. Announces problems, their ends, and jumps of the system clock.
     void tick(Instant now);
 
   private:
@@ -50,6 +52,7 @@ class Reporter {
     std::vector<ClaimVerdict> claims(StatusExtras extras) const;
     void judge_health(const std::vector<Finding>& findings, const Prompt& prompt, Instant now);
     void publish_conditions(const StatusExtras& now);
+    void answer(const http::Call& call, http::Respond respond);
     http::Page page(std::string_view path);
 
     Loop& loop_;
@@ -60,6 +63,7 @@ class Reporter {
     const Hooks hooks_;
     metrics::Metrics metrics_;
     Announcer announcer_;
+    ProblemEnds problem_ends_;
     SlowMessage problem_;
     std::optional<Condition> summary_;
     clock::JumpWatch jumps_;
@@ -68,6 +72,8 @@ class Reporter {
     std::optional<std::uint32_t> size_reached_;  // StatusExtras::size_reached
     // Since boot: when another agent last reported, or when no report was expected.
     Instant peer_reported_at_ = clock::since_boot();
+    http::SharedPage etcd_metrics_;
+    Tasks etcd_metrics_tasks_;
     std::unique_ptr<http::Server> pages_;
     std::unique_ptr<Service> service_;
 };

@@ -9,7 +9,7 @@
 //     CA            the agreement of servers    a Secret
 //     store         the agreement of servers    StatefulSet, ConfigMap, Lease
 //     a stop        begins at once              waits until the quorum can spare the member
-//     people read   only the log                also Events and the pod's conditions
+//     people read   also systemd's journal      also Events and the pod's conditions
 #pragma once
 
 #include <memory>

@@ -2,6 +2,7 @@
 
 #include <sys/socket.h>
 #include <sys/un.h>
+#include <unistd.h>
 
 #include <cstdlib>
 #include <utility>
@@ -49,10 +50,22 @@ std::string trouble_in(const consensus::ServerView& view) {
 Announcements::Announcements(std::string name, PrintLine print_line)
     : name_(std::move(name)), print_line_(std::move(print_line)) {}
 
+void Announcements::print(log::Priority priority, const std::string& line) const {
+    print_line_(log::prefix_of(priority, STDOUT_FILENO) + line);
+}
+
 void Announcements::warn(const std::string& line) {
+    if (is_news(line)) print(log::Priority::warning, line);
+}
+
+void Announcements::note(const std::string& line) {
+    if (is_news(line)) print(log::Priority::notice, line);
+}
+
+bool Announcements::is_news(const std::string& line) {
     const Instant now = clock::since_boot();
     std::erase_if(printed_, [&](const auto& one) { return now >= one.second; });
-    if (printed_.emplace(line, now + same_line_period).second) print_line_(line);
+    return printed_.emplace(line, now + same_line_period).second;
 }
 
 void Announcements::stopping() {
@@ -63,7 +76,7 @@ void Announcements::stopping() {
 void Announcements::follow(const consensus::ServerView& view) {
     const std::string trouble = trouble_in(view);
     if (std::exchange(trouble_, trouble) == trouble || trouble.empty()) return;
-    print_line_(trouble);
+    print(log::Priority::error, trouble);
     notify_systemd("STATUS=" + trouble);
     voters_ = 0;
 }
@@ -81,7 +94,7 @@ void Announcements::follow(const questions::MemberService& service) {
         std::exchange(voters_, service.voters) == service.voters)
         return;
     const std::string line = "server " + name_ + " serves: " + tolerance_of(service.voters);
-    print_line_(line);
+    print(log::Priority::notice, line);
     notify_systemd("READY=1\nSTATUS=" + line);
 }
 

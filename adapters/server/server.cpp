@@ -19,6 +19,7 @@
 #include "adapters/server/door.hpp"
 #include "adapters/server/kubeadm_watch.hpp"
 #include "adapters/server/own_files.hpp"
+#include "adapters/server/pages_port.hpp"
 #include "adapters/server/setup/generations.hpp"
 
 namespace quorate::servers {
@@ -44,8 +45,11 @@ class Server {
                        {[this] { files_.follow(); },
                         [this](server::Command command) { carry_out(command); }, printer()}),
           files_(layout_, local, surroundings, replication_,
-                 {[this] { keeper_.read_settings(); }, printer()}),
-          door_(loop_, layout_, local, replication_, {[this] { return serves(); }, printer()}),
+                 {[this] { read_settings(); }, printer()}),
+          door_(loop_, layout_, local, replication_,
+                {[this] { return serves(); },
+                 [this](const std::string& line) { announcements_.note(line); }}),
+          pages_(loop_, layout_, local, printer()),
           keeper_(
               loop_, layout_, self_,
               {[this](const questions::MemberService& service) { probed(service); }, printer()}),
@@ -74,6 +78,7 @@ class Server {
         loop_.run();
 
         keeper_.stop_watching();
+        pages_.close();
         door_.close();
         replication_.stop();
         return end_;
@@ -90,6 +95,11 @@ class Server {
     }
     bool serves() const { return replication_.node().facts.voter != MemberId{}; }
     server::Course course() const { return replication_.node().standing.course; }
+
+    void read_settings() {
+        keeper_.read_settings();
+        pages_.read_settings();
+    }
 
     void end_with(Result<ServerEnd> end) {
         end_ = std::move(end);
@@ -169,6 +179,7 @@ class Server {
         if (keeper_.agent().pid() == 0 && process::running_process(layout_.etcd_pid(self_)))
             process::move_output_to_log(layout_.etcd_pid(self_), layout_.etcd_log(self_));
         files_.refresh();
+        pages_.listen();
         tend_migration();
         announcements_.follow(replication_.view());
         tick_timer_.set(tick_period, [this] { tick(); });
@@ -205,6 +216,7 @@ class Server {
     Replication replication_;
     OwnFiles files_;
     Door door_;
+    PagesPort pages_;
     AgentKeeper keeper_;
     process::Keeper migration_;
     machine::DirectoryWatch pause_watch_;

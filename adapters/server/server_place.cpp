@@ -15,6 +15,7 @@
 #include "adapters/machine/sockets.hpp"
 #include "adapters/pki/ca.hpp"
 #include "adapters/pki/clients.hpp"
+#include "adapters/server/pages_port.hpp"
 #include "adapters/server/peers/hosts_file.hpp"
 #include "adapters/server/peers/network.hpp"
 #include "adapters/server/peers/store.hpp"
@@ -49,7 +50,6 @@ agent::Network network_of(const LocalServer& server, bool tls) {
     // For Go this address includes IPv6.
     network.listen_client_url = url_of(bind.empty() ? "0.0.0.0" : bind, ports.client, tls);
     network.listen_peer_url = url_of(bind.empty() ? "0.0.0.0" : bind, ports.peer, tls);
-    network.pages = with_port(local, ports.pages);
     network.agent = peer::Address{bind.empty() ? any_address() : bind, ports.reports};
     network.by_name = by_name;
     if (const std::string* own = server.addresses.find(server.self.replica))
@@ -184,7 +184,8 @@ Result<void> ensure_certificates(const machine::Layout& layout, const LocalServe
         .renew();
 }
 
-Result<std::unique_ptr<agent::Place>> ServerPlace::open(const machine::Layout& layout) {
+Result<std::unique_ptr<agent::Place>> ServerPlace::open(const machine::Layout& layout,
+                                                        std::shared_ptr<Notices> notices) {
     use_reserve(reserve_in(layout.root()));
     QUORATE_TRY(check_socket_directory(layout));
     const LocalServer server = QUORATE_TRY(read_local_server(layout));
@@ -209,15 +210,25 @@ Result<std::unique_ptr<agent::Place>> ServerPlace::open(const machine::Layout& l
     config.generation.discard = [layout, discard = config.generation.discard](OperationId id) {
         if (read_generation(layout, id)) discard(id);
     };
-    return std::make_unique<ServerPlace>(layout, std::move(config));
+    return std::make_unique<ServerPlace>(layout, std::move(config), std::move(notices));
 }
 
-ServerPlace::ServerPlace(machine::Layout layout, agent::AgentConfig config)
+ServerPlace::ServerPlace(machine::Layout layout, agent::AgentConfig config,
+                         std::shared_ptr<Notices> notices)
     : layout_(std::move(layout)),
       config_(std::move(config)),
-      store_(std::make_shared<ServerStore>(layout_, config_.self)) {}
+      store_(std::make_shared<ServerStore>(layout_, config_.self)),
+      notices_(std::move(notices)) {}
+
+agent::AgentResult ServerPlace::prepare(agent::AgentConfig& config) {
+    pages_socket_ = pages_socket(layout_, config.self);
+    ::unlink(pages_socket_.c_str());  // an agent that was killed has left it
+    config.network.pages = "unix:" + pages_socket_.string();
+    return {};
+}
 
 agent::AgentResult ServerPlace::finish(agent::AgentResult ended) {
+    if (!pages_socket_.empty()) ::unlink(pages_socket_.c_str());
     if (ended) forget_starts(layout_, config_.generation.id, config_.self);
     return ended;
 }

@@ -21,11 +21,13 @@ Result<void> ensure_certificates(const machine::Layout& layout, const LocalServe
 class ServerPlace final : public agent::Place {
   public:
     // Refused: the directory holds no server, or its etcd cannot be used.
-    static Result<std::unique_ptr<agent::Place>> open(const machine::Layout& layout);
-    ServerPlace(machine::Layout layout, agent::AgentConfig config);
+    static Result<std::unique_ptr<agent::Place>> open(const machine::Layout& layout,
+                                                      std::shared_ptr<Notices> notices = nullptr);
+    ServerPlace(machine::Layout layout, agent::AgentConfig config,
+                std::shared_ptr<Notices> notices = nullptr);
 
     agent::AgentConfig config() const override { return config_; }
-    agent::AgentResult prepare(agent::AgentConfig&) override { return {}; }
+    agent::AgentResult prepare(agent::AgentConfig& config) override;
     agent::AgentResult finish(agent::AgentResult ended) override;
 
     std::shared_ptr<RecordStore> store() const override { return store_; }
@@ -36,13 +38,15 @@ class ServerPlace final : public agent::Place {
 
     std::vector<PlaceCheck> checks() const override;
 
-    std::shared_ptr<Notices> notices() const override { return nullptr; }
+    std::shared_ptr<Notices> notices() const override { return notices_; }
     std::shared_ptr<Conditions> conditions() const override { return nullptr; }
 
   private:
     const machine::Layout layout_;
     const agent::AgentConfig config_;
     const std::shared_ptr<RecordStore> store_;
+    const std::shared_ptr<Notices> notices_;
+    std::filesystem::path pages_socket_;  // empty unless this agent has had the lock
 };
 
 }  // namespace quorate::servers

@@ -79,10 +79,10 @@ ARROWS = {
                                       "adapters/questions", "adapters/revisions", "adapters/revisions/import",
                                       "adapters/kubeadm", "adapters/server/peers"],
     "adapters/places/pod": PLACE + ["adapters/config/vcluster", "adapters/etcd", "adapters/kube",
-                                    "adapters/log", "adapters/revisions/import"],
+                                    "adapters/log", "adapters/metrics", "adapters/revisions/import"],
     "adapters/server": PLACE + ["adapters/etcd", "adapters/journal", "adapters/kubeadm", "adapters/peer",
                                 "adapters/server/setup", "adapters/questions", "adapters/server/peers",
-                                "core/consensus", "core/server"],
+                                "adapters/log", "adapters/metrics", "core/consensus", "core/server"],
     # A conversion writes what the places read, so it stands above them.
     "adapters/formats/conversion": PLACE + ["adapters/peer", "adapters/server/setup", "adapters/server",
                                             "adapters/revisions", "adapters/server/peers", "core/consensus"],

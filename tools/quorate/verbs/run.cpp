@@ -1,15 +1,19 @@
 // quorate run: runs one agent, on a server or in a pod.
 #include <sys/prctl.h>
+#include <unistd.h>
 
 #include "adapters/agent/agent.hpp"
 #include "adapters/formats/conversion/survey.hpp"
 #include "adapters/kube/pod_paths.hpp"
+#include "adapters/log/priority.hpp"
+#include "adapters/log/systemd_notices.hpp"
 #include "adapters/places/pod/first_process.hpp"
 #include "adapters/places/pod/pod_place.hpp"
 #include "adapters/places/pod/vcluster.hpp"
 #include "adapters/server/agent_keeper.hpp"
 #include "adapters/server/server_place.hpp"
 #include "tools/cli/commit.hpp"
+#include "tools/cli/replica_names.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
@@ -34,6 +38,15 @@ Result<int> run_at(
     return static_cast<int>(ended.error().exit);
 }
 
+// Null: no unit of systemd runs this server, or its output goes elsewhere.
+std::shared_ptr<Notices> notices_to_systemd(const machine::Layout& layout) {
+    if (!log::is_systemd_journal(STDOUT_FILENO)) return nullptr;
+    return std::make_shared<log::SystemdNotices>(STDOUT_FILENO, [layout](const std::string& text) {
+        name_servers(layout);  // servers join and leave while the agent runs
+        return with_names(text);
+    });
+}
+
 Result<int> run(const RunArguments& arguments) {
     ::prctl(PR_SET_NAME, "quorate");  // it may have been started as /proc/self/exe
     if (arguments.config) {
@@ -47,7 +60,7 @@ Result<int> run(const RunArguments& arguments) {
     const machine::Layout layout = home_at(arguments.dir);
     QUORATE_TRY(must_be_home(layout));
     QUORATE_TRY(formats::refuse_newer_volume_of(layout));
-    return run_at(servers::ServerPlace::open(layout),
+    return run_at(servers::ServerPlace::open(layout, notices_to_systemd(layout)),
                   std::bind_front(servers::note_agent_failure, layout));
 }
 
