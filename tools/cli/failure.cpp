@@ -1,8 +1,12 @@
 #include "tools/cli/failure.hpp"
 
+#include <unistd.h>
+
 #include <iostream>
 
 #include "adapters/base/exit_code.hpp"
+#include "adapters/log/priority.hpp"
+#include "tools/cli/health.hpp"
 #include "tools/cli/replica_names.hpp"
 
 namespace quorate::cli {
@@ -44,6 +48,14 @@ Exit exit_of(FailureCause cause) {
 
 int exit_code_of(FailureCause cause) { return static_cast<int>(exit_of(cause)); }
 
+// These differ from the codes of all failures, and from those of the simulator.
+int exit_code_of(ClusterHealth health) {
+    constexpr int degraded = 20;
+    constexpr int down = 21;
+    if (health == ClusterHealth::healthy) return static_cast<int>(Exit::ok);
+    return health == ClusterHealth::degraded ? degraded : down;
+}
+
 FailureCause cause_of_exit_code(int code) {
     using enum FailureCause;
     for (const FailureCause cause :
@@ -61,7 +73,9 @@ int conclude(const Result<void>& done) {
 }
 
 void warn(const std::string& line) {
-    std::cerr << "quorate: warning: " + with_names(without_line_ends(line)) + "\n" << std::flush;
+    std::cerr << log::prefix_of(log::Priority::warning, STDERR_FILENO) +
+                     "quorate: warning: " + with_names(without_line_ends(line)) + "\n"
+              << std::flush;
 }
 
 std::unexpected<Failure> from_cluster(Failure failure) {
@@ -70,7 +84,8 @@ std::unexpected<Failure> from_cluster(Failure failure) {
 
 std::unexpected<Failure> printed_now(const Failure& failure) {
     if (const std::string line = text_of(failure); !line.empty())
-        std::cerr << "quorate: " << with_names(line) << std::endl;
+        std::cerr << log::prefix_of(log::Priority::error, STDERR_FILENO)
+                  << "quorate: " << with_names(line) << std::endl;
     return already_printed(failure.cause);
 }
 

@@ -18,3 +18,6 @@ test('pages', executable('pages_test', 'pages_test.cpp',
 
 test('tokens', executable('tokens_test', 'tokens_test.cpp', include_directories: root,
   link_with: adapters_servers, dependencies: [gtest_main, gmock]), suite: ['unit'])
+
+test('monitoring', executable('monitoring_test', 'monitoring_test.cpp',
+  include_directories: root, link_with: quorate_cli, dependencies: [gtest_main, gmock, json, threads]), suite: 'unit')
