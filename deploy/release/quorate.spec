@@ -31,6 +31,7 @@ cp -a "%{tree}/usr" "%{buildroot}"
 /usr/lib/systemd/system/quorate-backup.service
 /usr/share/bash-completion/completions/quorate
 /usr/share/fish/vendor_completions.d/quorate.fish
+/usr/share/quorate
 /usr/share/zsh/site-functions/_quorate
 %doc /usr/share/doc/quorate
 %doc /usr/share/man/man1/*

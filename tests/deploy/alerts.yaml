@@ -180,3 +180,81 @@ tests:
         exp_samples:
           - {labels: '{alertname="QuorateDatabaseFillsUp"}', value: 1}
           - {labels: '{alertname="QuorateDatabaseNearlyFull"}', value: 1}
+
+  - name: a repair waits until a person approves it
+    interval: 1m
+    input_series:
+      - {series: 'quorate_ready{namespace="ns", job="q-headless", replica="0"}', values: 1x20}
+      - {series: 'quorate_repair_waiting{namespace="ns", job="q-headless", replica="0"}', values: 1x10 0x9}
+    promql_expr_test:
+      - eval_time: 5m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="QuorateRepairWaiting"}', value: 1}
+      - eval_time: 15m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: []
+
+  - name: a maintenance of 40 minutes excuses one replica that is down, and only while it lasts
+    interval: 1m
+    input_series:
+      - {series: 'quorate_ready{namespace="ns", job="q-headless", replica="0"}', values: 1x60}
+      - {series: 'quorate_ready{namespace="ns", job="q-headless", replica="1"}', values: 1x60}
+      - {series: 'quorate_agent_up{namespace="ns", job="q-headless", replica="2"}', values: 0x60}
+      - {series: 'quorate_desired_replicas{namespace="ns", job="q-headless", replica="0"}', values: 3x60}
+      - {series: 'quorate_maintenance_ends_timestamp_seconds{namespace="ns", job="q-headless", replica="0"}', values: 2400x60}
+      - {series: 'quorate_claim_fails{namespace="ns", job="q-headless", replica="0", claim="one-may-fail"}', values: 1x60}
+      - {series: 'quorate_claim_unknown{namespace="ns", job="q-headless", replica="0", claim="heals"}', values: 1x60}
+    promql_expr_test:
+      - eval_time: 39m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: []
+      - eval_time: 55m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="QuorateAgentDown"}', value: 1}
+          - {labels: '{alertname="QuorateReplicasMissing"}', value: 1}
+          - {labels: '{alertname="QuorateClaimFails"}', value: 1}
+
+  - name: a maintenance excuses a replica that is not ready, but no claim about another subject
+    interval: 1m
+    input_series:
+      - {series: 'quorate_ready{namespace="ns", job="q-headless", replica="0"}', values: 1x60}
+      - {series: 'quorate_ready{namespace="ns", job="q-headless", replica="1"}', values: 1x60}
+      - {series: 'quorate_ready{namespace="ns", job="q-headless", replica="2"}', values: 0x60}
+      - {series: 'quorate_desired_replicas{namespace="ns", job="q-headless", replica="0"}', values: 3x60}
+      - {series: 'quorate_maintenance_ends_timestamp_seconds{namespace="ns", job="q-headless", replica="0"}', values: 9000x60}
+      - {series: 'quorate_claim_fails{namespace="ns", job="q-headless", replica="0", claim="restorable"}', values: 1x60}
+    promql_expr_test:
+      - eval_time: 30m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="QuorateClaimFails"}', value: 1}
+
+  - name: a maintenance does not excuse a second replica of five
+    interval: 1m
+    input_series:
+      - {series: 'quorate_ready{namespace="ns", job="q-headless", replica="0"}', values: 1x60}
+      - {series: 'quorate_ready{namespace="ns", job="q-headless", replica="1"}', values: 1x60}
+      - {series: 'quorate_ready{namespace="ns", job="q-headless", replica="2"}', values: 1x60}
+      - {series: 'quorate_ready{namespace="ns", job="q-headless", replica="3"}', values: 0x60}
+      - {series: 'quorate_desired_replicas{namespace="ns", job="q-headless", replica="0"}', values: 5x60}
+      - {series: 'quorate_maintenance_ends_timestamp_seconds{namespace="ns", job="q-headless", replica="0"}', values: 9000x60}
+    promql_expr_test:
+      - eval_time: 30m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="QuorateMemberNotReady"}', value: 1}
+          - {labels: '{alertname="QuorateReplicasMissing"}', value: 1}
+
+  - name: a maintenance never excuses the loss of the quorum, even of a single replica
+    interval: 1m
+    input_series:
+      - {series: 'quorate_ready{namespace="ns", job="q-headless", replica="0"}', values: 0x60}
+      - {series: 'quorate_desired_replicas{namespace="ns", job="q-headless", replica="0"}', values: 1x60}
+      - {series: 'quorate_maintenance_ends_timestamp_seconds{namespace="ns", job="q-headless", replica="0"}', values: 9000x60}
+    promql_expr_test:
+      - eval_time: 30m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="QuorateQuorumLost"}', value: 1}

@@ -511,8 +511,7 @@ class Laws(unittest.TestCase):
             self.assertIn(f"unhealthyPodEvictionPolicy: {policy}\n", text)
 
     def test_alerts_and_dashboard_ask_for_metrics_that_there_are(self):
-        emitted = {name for file in (ROOT / "adapters/metrics").glob("*.cpp")
-                for name in re.findall(r'"(quorate_\w+)"', file.read_text())}
+        emitted = set(re.findall(r'"(quorate_\w+)"', (ROOT / "adapters/metrics/catalog.hpp").read_text()))
         asked = set()
         for file in ("templates/monitoring/rules.yaml", "dashboards/quorate.json"):
             asked |= set(re.findall(r"\bquorate_\w+", (CHART / file).read_text()))

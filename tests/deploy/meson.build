@@ -6,7 +6,7 @@ test('chart', python, args: [files('chart_test.py'), source_root], env: quiet, s
 test('backup-chart', python, args: [files('backup_chart_test.py'), source_root], env: quiet, suite: 'deploy', timeout: 120)
 test('etcd-chart', python, args: [files('etcd_chart_test.py'), source_root], env: quiet, suite: 'deploy', timeout: 120)
 test('vcluster-chart', find_program('/usr/bin/python3'), args: [files('vcluster_chart_test.py'), source_root], env: quiet, suite: 'deploy', timeout: 120)
-test('alerts', python, args: [files('alerts_test.py'), source_root], env: quiet, suite: 'deploy', timeout: 120)
+test('alerts', python, args: [files('alerts_test.py'), source_root, quorate], depends: quorate, env: quiet, suite: 'deploy', timeout: 120)
 test('release', python, args: [files('release_test.py'), source_root, quorate, 'Release'], depends: [quorate, quorate_sim],
   env: quiet, suite: 'deploy', timeout: 600)
 test('release-twice', python, args: [files('release_test.py'), source_root, quorate, 'SecondRelease'],
@@ -30,3 +30,9 @@ endforeach
 test('upgrade', python, args: [files('upgrade_test.py'), source_root, quorate], depends: [quorate, quorate_sim],
   env: quiet, suite: ['deploy', 'long', 'upgrade'], timeout: 3000)
 test('next-release-fits', python, args: [files('../upgrade/next_release.py'), '--check'], env: quiet, suite: 'deploy')
+
+# Monitoring. The long test has the package, systemd and a real Prometheus.
+test('scrape', python, args: [files('scrape_test.py'), source_root, quorate], depends: quorate,
+  env: quiet, suite: 'deploy', timeout: 600)
+test('prometheus', python, args: [files('prometheus_test.py'), source_root, quorate], depends: [quorate, quorate_sim],
+  env: quiet, suite: ['deploy', 'long'], timeout: 1500)

@@ -170,6 +170,12 @@ class Release(unittest.TestCase):
             self.assertEqual(re.findall(r"/\S*\.service$", listed, re.MULTILINE),
                              ["/usr/lib/systemd/system/quorate-backup.service"])
 
+    def test_the_packages_and_the_archive_have_the_alerts_and_the_dashboard(self):
+        for listed in (run("dpkg-deb", "--contents", self.file("quorate_*.deb")),
+                       run("rpm", "--query", "--list", "--package", self.file("*.rpm")),
+                       run("tar", "--list", "--file", self.file("quorate-*-linux-*.tar.gz"))):
+            self.assertEqual(re.findall(r"/share/quorate/(\S+)$", listed, re.MULTILINE), ["alerts.yaml", "dashboard.json"])
+
     def test_the_chart_is_complete(self):
         self.unpack("quorate-[0-9]*.tgz")
         run("diff", "--recursive", ROOT / "deploy/chart", self.tree)

@@ -93,6 +93,16 @@ spec:
             description: |-
               Quorate: keeps the data and waits for you
               next step: find the cause and the fix: kubectl quorate status {{ $labels.job | reReplaceAll `-headless$` `` }} --namespace {{ $labels.namespace }}
+        - alert: QuorateRepairWaiting
+          expr: max by (namespace, job) (quorate_repair_waiting{namespace!="", job=~".+-headless"}) == 1
+          for: 1m
+          labels:
+            severity: warning
+          annotations:
+            summary: "cluster {{ $labels.namespace }}/{{ $labels.job | reReplaceAll `-headless$` `` }}, for at least 1m: a repair waits for your approval"
+            description: |-
+              Quorate: makes this repair only after you have approved it
+              next step: see what Quorate would do, and how to allow it: kubectl quorate repair plan {{ $labels.job | reReplaceAll `-headless$` `` }} --namespace {{ $labels.namespace }}
         - alert: QuorateWritesLost
           expr: max by (namespace, job, replica) (quorate_losses{namespace!="", job=~".+-headless"}) > 0
           for: 1m
@@ -104,7 +114,9 @@ spec:
               Quorate: keeps those writes until you accept the loss
               next step: see the missing keys, and how to take them back: kubectl quorate status {{ $labels.job | reReplaceAll `-headless$` `` }} --namespace {{ $labels.namespace }}
         - alert: QuorateMemberNotReady
-          expr: min by (namespace, job, replica) (quorate_ready{namespace!="", job=~".+-headless"}) == 0
+          expr: |-
+            min by (namespace, job, replica) (quorate_ready{namespace!="", job=~".+-headless"}) == 0
+              unless on (namespace, job) (max by (namespace, job) (quorate_maintenance_ends_timestamp_seconds{namespace!="", job=~".+-headless"}) > time() and sum by (namespace, job) (quorate_ready{namespace!="", job=~".+-headless"}) >= max by (namespace, job) (quorate_desired_replicas{namespace!="", job=~".+-headless"}) - 1)
           for: 10m
           labels:
             severity: warning
@@ -113,8 +125,22 @@ spec:
             description: |-
               Quorate: restarts or replaces a failed member when that is safe
               next step: find the cause and the fix: kubectl quorate status {{ $labels.job | reReplaceAll `-headless$` `` }} --namespace {{ $labels.namespace }}
+        - alert: QuorateAgentDown
+          expr: |-
+            min by (namespace, job, replica) (quorate_agent_up{namespace!="", job=~".+-headless"}) == 0
+              unless on (namespace, job) (max by (namespace, job) (quorate_maintenance_ends_timestamp_seconds{namespace!="", job=~".+-headless"}) > time() and sum by (namespace, job) (quorate_ready{namespace!="", job=~".+-headless"}) >= max by (namespace, job) (quorate_desired_replicas{namespace!="", job=~".+-headless"}) - 1)
+          for: 5m
+          labels:
+            severity: warning
+          annotations:
+            summary: "replica {{ $labels.replica }} of cluster {{ $labels.namespace }}/{{ $labels.job | reReplaceAll `-headless$` `` }}, for at least 5m: the agent does not run or does not answer"
+            description: |-
+              Quorate: leaves a running etcd alone, but cannot restart or repair this replica without its agent
+              next step: find the cause and the fix: kubectl quorate status {{ $labels.job | reReplaceAll `-headless$` `` }} --namespace {{ $labels.namespace }}
         - alert: QuorateReplicasMissing
-          expr: count by (namespace, job) (quorate_ready{namespace!="", job=~".+-headless"}) < max by (namespace, job) (quorate_desired_replicas{namespace!="", job=~".+-headless"})
+          expr: |-
+            count by (namespace, job) (quorate_ready{namespace!="", job=~".+-headless"}) < max by (namespace, job) (quorate_desired_replicas{namespace!="", job=~".+-headless"})
+              unless on (namespace, job) (max by (namespace, job) (quorate_maintenance_ends_timestamp_seconds{namespace!="", job=~".+-headless"}) > time() and sum by (namespace, job) (quorate_ready{namespace!="", job=~".+-headless"}) >= max by (namespace, job) (quorate_desired_replicas{namespace!="", job=~".+-headless"}) - 1)
           for: 10m
           labels:
             severity: warning
@@ -124,7 +150,9 @@ spec:
               Quorate: waits for Kubernetes to start the missing pods
               next step: see which pods are missing and why: kubectl quorate status {{ $labels.job | reReplaceAll `-headless$` `` }} --namespace {{ $labels.namespace }}
         - alert: QuorateClaimFails
-          expr: max by (namespace, job, replica, claim) (quorate_claim_fails{namespace!="", job=~".+-headless"}) == 1
+          expr: |-
+            max by (namespace, job, replica, claim) (quorate_claim_fails{namespace!="", job=~".+-headless"}) == 1
+              unless on (namespace, job, replica, claim) (quorate_claim_fails{namespace!="", job=~".+-headless", claim=~"one-may-fail|heals"} and on (namespace, job) (max by (namespace, job) (quorate_maintenance_ends_timestamp_seconds{namespace!="", job=~".+-headless"}) > time() and sum by (namespace, job) (quorate_ready{namespace!="", job=~".+-headless"}) >= max by (namespace, job) (quorate_desired_replicas{namespace!="", job=~".+-headless"}) - 1))
           for: 5m
           labels:
             severity: warning
@@ -137,6 +165,7 @@ spec:
           expr: |-
             max by (namespace, job, replica, claim) (quorate_claim_unknown{namespace!="", job=~".+-headless"}) == 1
               and on (namespace, job, replica) quorate_ready{namespace!="", job=~".+-headless"} == 1
+              unless on (namespace, job, replica, claim) (quorate_claim_unknown{namespace!="", job=~".+-headless", claim=~"one-may-fail|heals"} and on (namespace, job) (max by (namespace, job) (quorate_maintenance_ends_timestamp_seconds{namespace!="", job=~".+-headless"}) > time() and sum by (namespace, job) (quorate_ready{namespace!="", job=~".+-headless"}) >= max by (namespace, job) (quorate_desired_replicas{namespace!="", job=~".+-headless"}) - 1))
           for: 30m
           labels:
             severity: warning
@@ -234,7 +263,9 @@ spec:
               Quorate: restores the record each time
               next step: exclude the record's ConfigMap from GitOps tools and backup restores, or set quorate.admissionPolicy.enabled to true; the ConfigMap's metadata may name the program: kubectl get configmap {{ $labels.job | reReplaceAll `-headless$` `` }}-record --namespace {{ $labels.namespace }} --output yaml --show-managed-fields
         - alert: QuoratePeersSilent
-          expr: max by (namespace, job, replica) (quorate_peers_silent_seconds{namespace!="", job=~".+-headless"}) > 300
+          expr: |-
+            max by (namespace, job, replica) (quorate_peers_silent_seconds{namespace!="", job=~".+-headless"}) > 300
+              unless on (namespace, job, replica) (quorate_desired_replicas{namespace!="", job=~".+-headless"} == 2 and on (namespace, job) (max by (namespace, job) (quorate_maintenance_ends_timestamp_seconds{namespace!="", job=~".+-headless"}) > time() and sum by (namespace, job) (quorate_ready{namespace!="", job=~".+-headless"}) >= max by (namespace, job) (quorate_desired_replicas{namespace!="", job=~".+-headless"}) - 1))
           for: 5m
           labels:
             severity: warning

@@ -346,6 +346,16 @@ spec:
             description: |-
               Quorate: keeps the data and waits for you
               next step: find the cause and the fix: kubectl quorate status q --namespace ns
+        - alert: QuorateRepairWaiting
+          expr: max(quorate_repair_waiting{namespace="ns", job="q-headless"}) == 1
+          for: 1m
+          labels:
+            severity: warning
+          annotations:
+            summary: "cluster ns/q, for at least 1m: a repair waits for your approval"
+            description: |-
+              Quorate: makes this repair only after you have approved it
+              next step: see what Quorate would do, and how to allow it: kubectl quorate repair plan q --namespace ns
         - alert: QuorateWritesLost
           expr: max by (replica) (quorate_losses{namespace="ns", job="q-headless"}) > 0
           for: 1m
@@ -357,7 +367,9 @@ spec:
               Quorate: keeps those writes until you accept the loss
               next step: see the missing keys, and how to take them back: kubectl quorate status q --namespace ns
         - alert: QuorateMemberNotReady
-          expr: min by (replica) (quorate_ready{namespace="ns", job="q-headless"}) == 0
+          expr: |-
+            min by (replica) (quorate_ready{namespace="ns", job="q-headless"}) == 0
+              unless on () (max(quorate_maintenance_ends_timestamp_seconds{namespace="ns", job="q-headless"}) > time() and sum(quorate_ready{namespace="ns", job="q-headless"}) >= max(quorate_desired_replicas{namespace="ns", job="q-headless"}) - 1)
           for: 10m
           labels:
             severity: warning
@@ -366,8 +378,22 @@ spec:
             description: |-
               Quorate: restarts or replaces a failed member when that is safe
               next step: find the cause and the fix: kubectl quorate status q --namespace ns
+        - alert: QuorateAgentDown
+          expr: |-
+            min by (replica) (quorate_agent_up{namespace="ns", job="q-headless"}) == 0
+              unless on () (max(quorate_maintenance_ends_timestamp_seconds{namespace="ns", job="q-headless"}) > time() and sum(quorate_ready{namespace="ns", job="q-headless"}) >= max(quorate_desired_replicas{namespace="ns", job="q-headless"}) - 1)
+          for: 5m
+          labels:
+            severity: warning
+          annotations:
+            summary: "replica {{ $labels.replica }} of cluster ns/q, for at least 5m: the agent does not run or does not answer"
+            description: |-
+              Quorate: leaves a running etcd alone, but cannot restart or repair this replica without its agent
+              next step: find the cause and the fix: kubectl quorate status q --namespace ns
         - alert: QuorateReplicasMissing
-          expr: count(quorate_ready{namespace="ns", job="q-headless"}) < max(quorate_desired_replicas{namespace="ns", job="q-headless"})
+          expr: |-
+            count(quorate_ready{namespace="ns", job="q-headless"}) < max(quorate_desired_replicas{namespace="ns", job="q-headless"})
+              unless on () (max(quorate_maintenance_ends_timestamp_seconds{namespace="ns", job="q-headless"}) > time() and sum(quorate_ready{namespace="ns", job="q-headless"}) >= max(quorate_desired_replicas{namespace="ns", job="q-headless"}) - 1)
           for: 10m
           labels:
             severity: warning
@@ -377,7 +403,9 @@ spec:
               Quorate: waits for Kubernetes to start the missing pods
               next step: see which pods are missing and why: kubectl quorate status q --namespace ns
         - alert: QuorateClaimFails
-          expr: max by (replica, claim) (quorate_claim_fails{namespace="ns", job="q-headless"}) == 1
+          expr: |-
+            max by (replica, claim) (quorate_claim_fails{namespace="ns", job="q-headless"}) == 1
+              unless on (replica, claim) (quorate_claim_fails{namespace="ns", job="q-headless", claim=~"one-may-fail|heals"} and on () (max(quorate_maintenance_ends_timestamp_seconds{namespace="ns", job="q-headless"}) > time() and sum(quorate_ready{namespace="ns", job="q-headless"}) >= max(quorate_desired_replicas{namespace="ns", job="q-headless"}) - 1))
           for: 5m
           labels:
             severity: warning
@@ -390,6 +418,7 @@ spec:
           expr: |-
             max by (replica, claim) (quorate_claim_unknown{namespace="ns", job="q-headless"}) == 1
               and on (replica) quorate_ready{namespace="ns", job="q-headless"} == 1
+              unless on (replica, claim) (quorate_claim_unknown{namespace="ns", job="q-headless", claim=~"one-may-fail|heals"} and on () (max(quorate_maintenance_ends_timestamp_seconds{namespace="ns", job="q-headless"}) > time() and sum(quorate_ready{namespace="ns", job="q-headless"}) >= max(quorate_desired_replicas{namespace="ns", job="q-headless"}) - 1))
           for: 30m
           labels:
             severity: warning
@@ -487,7 +516,9 @@ spec:
               Quorate: restores the record each time
               next step: exclude the record's ConfigMap from GitOps tools and backup restores, or set quorate.admissionPolicy.enabled to true; the ConfigMap's metadata may name the program: kubectl get configmap q-record --namespace ns --output yaml --show-managed-fields
         - alert: QuoratePeersSilent
-          expr: max by (replica) (quorate_peers_silent_seconds{namespace="ns", job="q-headless"}) > 300
+          expr: |-
+            max by (replica) (quorate_peers_silent_seconds{namespace="ns", job="q-headless"}) > 300
+              unless on (replica) (quorate_desired_replicas{namespace="ns", job="q-headless"} == 2 and on () (max(quorate_maintenance_ends_timestamp_seconds{namespace="ns", job="q-headless"}) > time() and sum(quorate_ready{namespace="ns", job="q-headless"}) >= max(quorate_desired_replicas{namespace="ns", job="q-headless"}) - 1))
           for: 5m
           labels:
             severity: warning

@@ -256,26 +256,27 @@ data:
         "query": "prometheus"
        },
        {
-        "name": "namespace",
-        "type": "query",
-        "datasource": {
-         "type": "prometheus",
-         "uid": "${datasource}"
-        },
-        "query": "label_values(quorate_ready, namespace)",
-        "refresh": 2,
-        "sort": 1
-       },
-       {
         "name": "job",
         "type": "query",
         "datasource": {
          "type": "prometheus",
          "uid": "${datasource}"
         },
-        "query": "label_values(quorate_ready{namespace=\"$namespace\"}, job)",
+        "query": "label_values(quorate_ready, job)",
         "refresh": 2,
         "sort": 1
+       },
+       {
+        "name": "namespace",
+        "type": "query",
+        "datasource": {
+         "type": "prometheus",
+         "uid": "${datasource}"
+        },
+        "query": "label_values(quorate_ready{job=\"$job\"}, namespace)",
+        "refresh": 2,
+        "sort": 1,
+        "description": "Empty for a cluster on servers, whose metrics have no such label"
        }
       ]
      },
@@ -302,12 +303,14 @@ data:
         {
          "refId": "A",
          "expr": "sum(quorate_ready{namespace=\"$namespace\", job=\"$job\"})",
-         "legendFormat": "ready"
+         "legendFormat": "ready",
+         "instant": true
         },
         {
          "refId": "B",
          "expr": "max(quorate_desired_replicas{namespace=\"$namespace\", job=\"$job\"})",
-         "legendFormat": "desired"
+         "legendFormat": "desired",
+         "instant": true
         }
        ]
       },
@@ -333,7 +336,8 @@ data:
         {
          "refId": "A",
          "expr": "sum(quorate_parked{namespace=\"$namespace\", job=\"$job\"})",
-         "legendFormat": "parked"
+         "legendFormat": "parked",
+         "instant": true
         }
        ]
       },
@@ -359,7 +363,8 @@ data:
         {
          "refId": "A",
          "expr": "sum(quorate_authority{namespace=\"$namespace\", job=\"$job\"})",
-         "legendFormat": "authority"
+         "legendFormat": "authority",
+         "instant": true
         }
        ]
       },
@@ -385,7 +390,187 @@ data:
         {
          "refId": "A",
          "expr": "sum(quorate_etcd_running{namespace=\"$namespace\", job=\"$job\"})",
-         "legendFormat": "running"
+         "legendFormat": "running",
+         "instant": true
+        }
+       ]
+      },
+      {
+       "id": 13,
+       "type": "stat",
+       "title": "Repair",
+       "description": "To see what Quorate would do, run quorate repair plan, or kubectl quorate repair plan",
+       "gridPos": {
+        "w": 6,
+        "h": 4,
+        "x": 0,
+        "y": 4
+       },
+       "datasource": {
+        "type": "prometheus",
+        "uid": "${datasource}"
+       },
+       "fieldConfig": {
+        "defaults": {
+         "mappings": [
+          {
+           "type": "value",
+           "options": {
+            "0": {
+             "text": "none waits",
+             "color": "green",
+             "index": 0
+            },
+            "1": {
+             "text": "waits for approval",
+             "color": "orange",
+             "index": 1
+            }
+           }
+          }
+         ]
+        },
+        "overrides": []
+       },
+       "targets": [
+        {
+         "refId": "A",
+         "expr": "max(quorate_repair_waiting{namespace=\"$namespace\", job=\"$job\"})",
+         "legendFormat": "repair",
+         "instant": true
+        }
+       ]
+      },
+      {
+       "id": 14,
+       "type": "stat",
+       "title": "Maintenance ends in",
+       "gridPos": {
+        "w": 6,
+        "h": 4,
+        "x": 6,
+        "y": 4
+       },
+       "datasource": {
+        "type": "prometheus",
+        "uid": "${datasource}"
+       },
+       "fieldConfig": {
+        "defaults": {
+         "unit": "s",
+         "mappings": [
+          {
+           "type": "value",
+           "options": {
+            "0": {
+             "text": "no maintenance",
+             "color": "green",
+             "index": 0
+            }
+           }
+          }
+         ]
+        },
+        "overrides": []
+       },
+       "targets": [
+        {
+         "refId": "A",
+         "expr": "clamp_min(max(quorate_maintenance_ends_timestamp_seconds{namespace=\"$namespace\", job=\"$job\"}) - time(), 0)",
+         "legendFormat": "left",
+         "instant": true
+        }
+       ]
+      },
+      {
+       "id": 15,
+       "type": "stat",
+       "title": "Remote backup",
+       "gridPos": {
+        "w": 6,
+        "h": 4,
+        "x": 12,
+        "y": 4
+       },
+       "datasource": {
+        "type": "prometheus",
+        "uid": "${datasource}"
+       },
+       "fieldConfig": {
+        "defaults": {
+         "mappings": [
+          {
+           "type": "value",
+           "options": {
+            "0": {
+             "text": "none",
+             "color": "orange",
+             "index": 0
+            },
+            "1": {
+             "text": "no problem",
+             "color": "green",
+             "index": 1
+            },
+            "2": {
+             "text": "fails",
+             "color": "red",
+             "index": 2
+            }
+           }
+          }
+         ]
+        },
+        "overrides": []
+       },
+       "targets": [
+        {
+         "refId": "A",
+         "expr": "max(quorate_backup_enabled{namespace=\"$namespace\", job=\"$job\"}) * (1 + max(quorate_backup_problem{namespace=\"$namespace\", job=\"$job\"}))",
+         "legendFormat": "backup",
+         "instant": true
+        }
+       ]
+      },
+      {
+       "id": 16,
+       "type": "stat",
+       "title": "Quota used",
+       "gridPos": {
+        "w": 6,
+        "h": 4,
+        "x": 18,
+        "y": 4
+       },
+       "datasource": {
+        "type": "prometheus",
+        "uid": "${datasource}"
+       },
+       "fieldConfig": {
+        "defaults": {
+         "unit": "percentunit",
+         "thresholds": {
+          "mode": "absolute",
+          "steps": [
+           {
+            "color": "green",
+            "value": null
+           },
+           {
+            "color": "red",
+            "value": 0.85
+           }
+          ]
+         }
+        },
+        "overrides": []
+       },
+       "targets": [
+        {
+         "refId": "A",
+         "expr": "max(quorate_quota_used_ratio{namespace=\"$namespace\", job=\"$job\"})",
+         "legendFormat": "used",
+         "instant": true
         }
        ]
       },
@@ -397,7 +582,7 @@ data:
         "w": 12,
         "h": 8,
         "x": 0,
-        "y": 4
+        "y": 8
        },
        "datasource": {
         "type": "prometheus",
@@ -426,7 +611,7 @@ data:
         "w": 12,
         "h": 8,
         "x": 12,
-        "y": 4
+        "y": 8
        },
        "datasource": {
         "type": "prometheus",
@@ -447,6 +632,210 @@ data:
        ]
       },
       {
+       "id": 17,
+       "type": "timeseries",
+       "title": "Database and quota",
+       "description": "etcd refuses writes when the file reaches the quota",
+       "gridPos": {
+        "w": 12,
+        "h": 8,
+        "x": 0,
+        "y": 16
+       },
+       "datasource": {
+        "type": "prometheus",
+        "uid": "${datasource}"
+       },
+       "fieldConfig": {
+        "defaults": {
+         "min": 0,
+         "unit": "bytes"
+        },
+        "overrides": []
+       },
+       "targets": [
+        {
+         "refId": "A",
+         "expr": "max(etcd_mvcc_db_total_size_in_bytes{namespace=\"$namespace\", job=\"$job\"})",
+         "legendFormat": "file"
+        },
+        {
+         "refId": "B",
+         "expr": "max(etcd_mvcc_db_total_size_in_use_in_bytes{namespace=\"$namespace\", job=\"$job\"})",
+         "legendFormat": "in use"
+        },
+        {
+         "refId": "C",
+         "expr": "max(quorate_live_data_bytes{namespace=\"$namespace\", job=\"$job\"})",
+         "legendFormat": "live data"
+        },
+        {
+         "refId": "D",
+         "expr": "min(quorate_quota_bytes{namespace=\"$namespace\", job=\"$job\"})",
+         "legendFormat": "quota"
+        }
+       ]
+      },
+      {
+       "id": 18,
+       "type": "timeseries",
+       "title": "Free disk space",
+       "gridPos": {
+        "w": 12,
+        "h": 8,
+        "x": 12,
+        "y": 16
+       },
+       "datasource": {
+        "type": "prometheus",
+        "uid": "${datasource}"
+       },
+       "fieldConfig": {
+        "defaults": {
+         "min": 0,
+         "unit": "bytes"
+        },
+        "overrides": []
+       },
+       "targets": [
+        {
+         "refId": "A",
+         "expr": "quorate_disk_free_bytes{namespace=\"$namespace\", job=\"$job\"}",
+         "legendFormat": "{{instance}}"
+        }
+       ]
+      },
+      {
+       "id": 19,
+       "type": "timeseries",
+       "title": "Time of a sync, 99th percentile",
+       "gridPos": {
+        "w": 12,
+        "h": 8,
+        "x": 0,
+        "y": 24
+       },
+       "datasource": {
+        "type": "prometheus",
+        "uid": "${datasource}"
+       },
+       "fieldConfig": {
+        "defaults": {
+         "min": 0,
+         "unit": "s"
+        },
+        "overrides": []
+       },
+       "targets": [
+        {
+         "refId": "A",
+         "expr": "histogram_quantile(0.99, sum by (instance, le) (rate(etcd_disk_wal_fsync_duration_seconds_bucket{namespace=\"$namespace\", job=\"$job\"}[$__rate_interval])))",
+         "legendFormat": "log, {{instance}}"
+        },
+        {
+         "refId": "B",
+         "expr": "histogram_quantile(0.99, sum by (instance, le) (rate(etcd_disk_backend_commit_duration_seconds_bucket{namespace=\"$namespace\", job=\"$job\"}[$__rate_interval])))",
+         "legendFormat": "database, {{instance}}"
+        }
+       ]
+      },
+      {
+       "id": 20,
+       "type": "timeseries",
+       "title": "Leader changes",
+       "gridPos": {
+        "w": 12,
+        "h": 8,
+        "x": 12,
+        "y": 24
+       },
+       "datasource": {
+        "type": "prometheus",
+        "uid": "${datasource}"
+       },
+       "fieldConfig": {
+        "defaults": {
+         "min": 0
+        },
+        "overrides": []
+       },
+       "targets": [
+        {
+         "refId": "A",
+         "expr": "max(increase(etcd_server_leader_changes_seen_total{namespace=\"$namespace\", job=\"$job\"}[$__rate_interval]))",
+         "legendFormat": "changes"
+        }
+       ]
+      },
+      {
+       "id": 21,
+       "type": "timeseries",
+       "title": "Age of the remote backup",
+       "gridPos": {
+        "w": 12,
+        "h": 8,
+        "x": 0,
+        "y": 32
+       },
+       "datasource": {
+        "type": "prometheus",
+        "uid": "${datasource}"
+       },
+       "fieldConfig": {
+        "defaults": {
+         "min": 0,
+         "unit": "s"
+        },
+        "overrides": []
+       },
+       "targets": [
+        {
+         "refId": "A",
+         "expr": "time() - max(quorate_backup_stored_timestamp_seconds{namespace=\"$namespace\", job=\"$job\"} > 0)",
+         "legendFormat": "changes are stored"
+        },
+        {
+         "refId": "B",
+         "expr": "time() - max(quorate_backup_proven_timestamp_seconds{namespace=\"$namespace\", job=\"$job\"} > 0)",
+         "legendFormat": "verified"
+        },
+        {
+         "refId": "C",
+         "expr": "time() - max(quorate_backup_snapshot_timestamp_seconds{namespace=\"$namespace\", job=\"$job\"} > 0)",
+         "legendFormat": "snapshot"
+        }
+       ]
+      },
+      {
+       "id": 22,
+       "type": "timeseries",
+       "title": "Size of the last snapshot",
+       "gridPos": {
+        "w": 12,
+        "h": 8,
+        "x": 12,
+        "y": 32
+       },
+       "datasource": {
+        "type": "prometheus",
+        "uid": "${datasource}"
+       },
+       "fieldConfig": {
+        "defaults": {
+         "min": 0,
+         "unit": "bytes"
+        },
+        "overrides": []
+       },
+       "targets": [
+        {
+         "refId": "A",
+         "expr": "max(quorate_backup_snapshot_bytes{namespace=\"$namespace\", job=\"$job\"})",
+         "legendFormat": "snapshot"
+        }
+       ]
+      },
+      {
        "id": 7,
        "type": "timeseries",
        "title": "Rules applied",
@@ -454,7 +843,7 @@ data:
         "w": 12,
         "h": 8,
         "x": 0,
-        "y": 12
+        "y": 40
        },
        "datasource": {
         "type": "prometheus",
@@ -482,7 +871,7 @@ data:
         "w": 12,
         "h": 8,
         "x": 12,
-        "y": 12
+        "y": 40
        },
        "datasource": {
         "type": "prometheus",
@@ -510,7 +899,7 @@ data:
         "w": 12,
         "h": 8,
         "x": 0,
-        "y": 20
+        "y": 48
        },
        "datasource": {
         "type": "prometheus",
@@ -539,7 +928,7 @@ data:
         "w": 12,
         "h": 8,
         "x": 12,
-        "y": 20
+        "y": 48
        },
        "datasource": {
         "type": "prometheus",
@@ -573,7 +962,7 @@ data:
         "w": 12,
         "h": 8,
         "x": 0,
-        "y": 28
+        "y": 56
        },
        "datasource": {
         "type": "prometheus",
@@ -602,7 +991,7 @@ data:
         "w": 12,
         "h": 8,
         "x": 12,
-        "y": 28
+        "y": 56
        },
        "datasource": {
         "type": "prometheus",
@@ -676,6 +1065,16 @@ spec:
             description: |-
               Quorate: keeps the data and waits for you
               next step: find the cause and the fix: kubectl quorate status q --namespace ns
+        - alert: QuorateRepairWaiting
+          expr: max(quorate_repair_waiting{namespace="ns", job="q-headless"}) == 1
+          for: 1m
+          labels:
+            severity: warning
+          annotations:
+            summary: "cluster ns/q, for at least 1m: a repair waits for your approval"
+            description: |-
+              Quorate: makes this repair only after you have approved it
+              next step: see what Quorate would do, and how to allow it: kubectl quorate repair plan q --namespace ns
         - alert: QuorateWritesLost
           expr: max by (replica) (quorate_losses{namespace="ns", job="q-headless"}) > 0
           for: 1m
@@ -687,7 +1086,9 @@ spec:
               Quorate: keeps those writes until you accept the loss
               next step: see the missing keys, and how to take them back: kubectl quorate status q --namespace ns
         - alert: QuorateMemberNotReady
-          expr: min by (replica) (quorate_ready{namespace="ns", job="q-headless"}) == 0
+          expr: |-
+            min by (replica) (quorate_ready{namespace="ns", job="q-headless"}) == 0
+              unless on () (max(quorate_maintenance_ends_timestamp_seconds{namespace="ns", job="q-headless"}) > time() and sum(quorate_ready{namespace="ns", job="q-headless"}) >= max(quorate_desired_replicas{namespace="ns", job="q-headless"}) - 1)
           for: 10m
           labels:
             severity: warning
@@ -696,8 +1097,22 @@ spec:
             description: |-
               Quorate: restarts or replaces a failed member when that is safe
               next step: find the cause and the fix: kubectl quorate status q --namespace ns
+        - alert: QuorateAgentDown
+          expr: |-
+            min by (replica) (quorate_agent_up{namespace="ns", job="q-headless"}) == 0
+              unless on () (max(quorate_maintenance_ends_timestamp_seconds{namespace="ns", job="q-headless"}) > time() and sum(quorate_ready{namespace="ns", job="q-headless"}) >= max(quorate_desired_replicas{namespace="ns", job="q-headless"}) - 1)
+          for: 5m
+          labels:
+            severity: warning
+          annotations:
+            summary: "replica {{ $labels.replica }} of cluster ns/q, for at least 5m: the agent does not run or does not answer"
+            description: |-
+              Quorate: leaves a running etcd alone, but cannot restart or repair this replica without its agent
+              next step: find the cause and the fix: kubectl quorate status q --namespace ns
         - alert: QuorateReplicasMissing
-          expr: count(quorate_ready{namespace="ns", job="q-headless"}) < max(quorate_desired_replicas{namespace="ns", job="q-headless"})
+          expr: |-
+            count(quorate_ready{namespace="ns", job="q-headless"}) < max(quorate_desired_replicas{namespace="ns", job="q-headless"})
+              unless on () (max(quorate_maintenance_ends_timestamp_seconds{namespace="ns", job="q-headless"}) > time() and sum(quorate_ready{namespace="ns", job="q-headless"}) >= max(quorate_desired_replicas{namespace="ns", job="q-headless"}) - 1)
           for: 10m
           labels:
             severity: warning
@@ -707,7 +1122,9 @@ spec:
               Quorate: waits for Kubernetes to start the missing pods
               next step: see which pods are missing and why: kubectl quorate status q --namespace ns
         - alert: QuorateClaimFails
-          expr: max by (replica, claim) (quorate_claim_fails{namespace="ns", job="q-headless"}) == 1
+          expr: |-
+            max by (replica, claim) (quorate_claim_fails{namespace="ns", job="q-headless"}) == 1
+              unless on (replica, claim) (quorate_claim_fails{namespace="ns", job="q-headless", claim=~"one-may-fail|heals"} and on () (max(quorate_maintenance_ends_timestamp_seconds{namespace="ns", job="q-headless"}) > time() and sum(quorate_ready{namespace="ns", job="q-headless"}) >= max(quorate_desired_replicas{namespace="ns", job="q-headless"}) - 1))
           for: 5m
           labels:
             severity: warning
@@ -720,6 +1137,7 @@ spec:
           expr: |-
             max by (replica, claim) (quorate_claim_unknown{namespace="ns", job="q-headless"}) == 1
               and on (replica) quorate_ready{namespace="ns", job="q-headless"} == 1
+              unless on (replica, claim) (quorate_claim_unknown{namespace="ns", job="q-headless", claim=~"one-may-fail|heals"} and on () (max(quorate_maintenance_ends_timestamp_seconds{namespace="ns", job="q-headless"}) > time() and sum(quorate_ready{namespace="ns", job="q-headless"}) >= max(quorate_desired_replicas{namespace="ns", job="q-headless"}) - 1))
           for: 30m
           labels:
             severity: warning
@@ -817,7 +1235,9 @@ spec:
               Quorate: restores the record each time
               next step: exclude the record's ConfigMap from GitOps tools and backup restores, or set quorate.admissionPolicy.enabled to true; the ConfigMap's metadata may name the program: kubectl get configmap q-record --namespace ns --output yaml --show-managed-fields
         - alert: QuoratePeersSilent
-          expr: max by (replica) (quorate_peers_silent_seconds{namespace="ns", job="q-headless"}) > 300
+          expr: |-
+            max by (replica) (quorate_peers_silent_seconds{namespace="ns", job="q-headless"}) > 300
+              unless on (replica) (quorate_desired_replicas{namespace="ns", job="q-headless"} == 2 and on () (max(quorate_maintenance_ends_timestamp_seconds{namespace="ns", job="q-headless"}) > time() and sum(quorate_ready{namespace="ns", job="q-headless"}) >= max(quorate_desired_replicas{namespace="ns", job="q-headless"}) - 1))
           for: 5m
           labels:
             severity: warning
