@@ -37,9 +37,9 @@ class Monitored(systemd_test.WithMachines):
         printed = self.a.must(f"quorate server install --cluster-init {SETTINGS}")
         for server in (self.b, self.c):
             server.must(re.search(r"quorate server install .*", printed).group())
-        self.start_prometheus()
         self.add_client_and_write()
         until("a healthy cluster", lambda: self.health() == 0)
+        self.start_prometheus()
         until("all scrapes", lambda: len(self.query("quorate_ready == 1")) == 3)
         until("the end of all alerts", lambda: not self.query("ALERTS"))
 

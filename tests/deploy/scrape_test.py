@@ -46,6 +46,7 @@ class OneServer(unittest.TestCase):
     def setUpClass(cls):
         folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
         cls.dir = folder / "disk"
+        (folder / "config").mkdir()
         etcd = run(ROOT / "tools/etcd-versions", "--path", built_etcd()).strip()
         server = subprocess.Popen([QUORATE, "server", "--cluster-init", "--name", "a", "--etcd", etcd,
                                    "--dir", cls.dir, "--config-dir", folder / "config"])
