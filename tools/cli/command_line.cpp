@@ -10,6 +10,7 @@
 #include "adapters/base/spelling.hpp"
 #include "adapters/base/units.hpp"
 #include "tools/cli/commit.hpp"
+#include "tools/cli/outcome.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/cli/syntax.hpp"
 
@@ -142,6 +143,26 @@ std::optional<std::string> option_without_value(std::span<char*> words) {
     return std::nullopt;
 }
 
+// Whether the words name a verb of runs_change, and ask it for JSON. CLI11 stops at the first
+// mistake, which may come before that option.
+bool asks_for_json_outcome(const CLI::App& program, std::span<char*> words) {
+    const CLI::App* verb = &program;
+    std::string_view before;
+    bool asks = false;
+    for (const std::string_view word : words) {
+        if (word == "--") break;
+        if (word == "--help" || word == "-h") return false;
+        const auto named =
+            verb->get_subcommands([&](const CLI::App* one) { return one->get_name() == word; });
+        if (!named.empty()) verb = named.front();
+        asks = asks || word == "--output=json" || word == "-ojson" ||
+               (word == "json" && (before == "--output" || before == "-o"));
+        before = word;
+    }
+    const CLI::Option* output = verb->get_option_no_throw("--output");
+    return asks && output != nullptr && output->get_description() == change_output_help;
+}
+
 Result<int> status_of(const Result<void>& done) {
     QUORATE_TRY(done);
     return 0;
@@ -192,6 +213,7 @@ class Program {
             if (argc == 1) return print_help(app_);
             if (argv[1] == std::string_view(completion_verb))
                 return print(completions(syntax(), {argv + 2, argv + argc}));
+            if (asks_for_json_outcome(app_, {argv + 1, argv + argc})) begin_json_outcome();
             if (const auto option = option_without_value({argv + 1, argv + argc}))
                 return bad_input(*option + ": " + std::string(is_empty_value));
             app_.parse(argc, argv);
@@ -472,7 +494,9 @@ int run_program(const std::string& name, const Guide& guide,
                 const BeforeVerb& before) {
     print_only_text(std::cout);
     print_only_text(std::cerr);
-    const int code = conclude(Program(name, guide, before).run(add_verbs, argc, argv));
+    const Result<int> status = Program(name, guide, before).run(add_verbs, argc, argv);
+    const int code = conclude(status);
+    end_json_outcome(status, code);
     // A script on a full disk must not take a part of the result for all of it.
     if (!std::cout.flush() && (code == 0 || code == exit_code_of(FailureCause::findings)))
         return conclude(Result<void>(failure_of(FailureCause::other, "cannot write to stdout")));

@@ -7,6 +7,6 @@ commit_lib = static_library('commit', include_directories: root, cpp_args: '-DQU
     command: ['git', '--no-optional-locks', 'describe', '--always', '--dirty', '--exclude=*']))
 
 cli_lib = static_library('cli', 'command_line.cpp', 'completion.cpp', 'duration.cpp', 'failure.cpp', 'help.cpp',
-  'ports.cpp', 'printable.cpp', 'wrap.cpp', 'replica_names.cpp',
+  'ports.cpp', 'printable.cpp', 'wrap.cpp', 'replica_names.cpp', 'outcome.cpp',
   include_directories: root,
-  link_with: [commit_lib, adapters_process, adapters_settings, core_rules], dependencies: [light, cli11], override_options: together)
+  link_with: [commit_lib, adapters_process, adapters_settings, core_rules], dependencies: [light, cli11, json], override_options: together)
