@@ -128,7 +128,8 @@ void runs_change(const Verb& verb, const std::function<Result<Outcome>()>& act) 
         const Outcome outcome = QUORATE_TRY(act());
         if (json_run)
             json_run->outcome = outcome;
-        else if (const std::string line = last_line_of(outcome); !line.empty())
+        else if (const std::string line = last_line_of(outcome);
+                 !line.empty() && !outcome.is_message_only_in_json)
             std::cout << line << std::endl;
         return {};
     });

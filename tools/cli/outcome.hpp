@@ -24,6 +24,7 @@ struct Outcome {
     // The last line of the text. Empty: the verb has printed that line itself.
     std::string message = {};
     nlohmann::json fields = nlohmann::json::object();  // only in JSON
+    bool is_message_only_in_json = false;  // the verb's own text must end with another line
 
     [[nodiscard]] Outcome with(const std::string& name, nlohmann::json value) const;
 };
