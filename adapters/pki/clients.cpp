@@ -128,6 +128,16 @@ Result<void> share_with(gid_t group, const std::string& name, const fs::path& di
                    directory);
 }
 
+bool group_can_read_key(gid_t group, const fs::path& directory) {
+    const auto allows = [&](const fs::path& path, mode_t right) {
+        struct stat found {};
+        return ::stat(path.c_str(), &found) == 0 && found.st_gid == group &&
+               (found.st_mode & right) != 0;
+    };
+    const fs::path key = part_of(directory, "tls", "key");
+    return allows(key, S_IRGRP) && allows(key.parent_path(), S_IXGRP);
+}
+
 }  // namespace
 
 bool is_client_name(const std::string& name) {
@@ -167,8 +177,10 @@ Result<void> add_client(const fs::path& pki, const NamedClient& client, const st
     const gid_t readers = group.empty() ? 0 : QUORATE_TRY(id_of_group(group));
     if (!present(client.directory)) QUORATE_TRY(make_directory(client.directory));
     if (!group.empty()) QUORATE_TRY(share_with(readers, group, client.directory));
-    QUORATE_TRY(note_client(pki, client));
-    return renew_client(client, ca, group.empty() ? Reissue::when_needed : Reissue::now,
+    if (std::ranges::find(known, client) == known.end()) QUORATE_TRY(note_client(pki, client));
+    // Only new files get the group of their directory.
+    const bool needs_new_files = !group.empty() && !group_can_read_key(readers, client.directory);
+    return renew_client(client, ca, needs_new_files ? Reissue::now : Reissue::when_needed,
                         clock::wall());
 }
 

@@ -168,6 +168,10 @@ Result<Certificates::Answer> Answerer::answer(const Certificates&) const {
     return found;
 }
 
+Result<RenewedClients::Answer> Answerer::answer(const RenewedClients&) const {
+    return pki::files_of_clients(files_.pki);
+}
+
 Result<Replay::Answer> Answerer::answer(const Replay&) const {
     const DiskReport log = QUORATE_TRY(
         disk::examine_log(files_.volume.root / "etcd", disk::running_wal_of(files_.volume)));

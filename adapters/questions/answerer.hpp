@@ -54,6 +54,7 @@ class Answerer final : public Line {
     Result<SalvagedBytes::Answer> answer(const SalvagedBytes& asked) const;
     Result<Certificates::Answer> answer(const Certificates& asked) const;
     Result<RenewCertificates::Answer> answer(const RenewCertificates& asked) const;
+    Result<RenewedClients::Answer> answer(const RenewedClients& asked) const;
     Result<Replay::Answer> answer(const Replay& asked) const;
     Result<UsersVersion::Answer> answer(const UsersVersion& asked) const;
 

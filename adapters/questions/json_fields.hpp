@@ -4,6 +4,7 @@
 
 #include "adapters/base/base64.hpp"
 #include "adapters/json/text.hpp"
+#include "adapters/pki/client_files_json.hpp"
 #include "adapters/questions/questions.hpp"
 #include "adapters/status/answer_codecs.hpp"
 #include "adapters/status/status_json.hpp"

@@ -59,6 +59,7 @@ template Result<SalvagedBytes::Answer> ask(Line&, const SalvagedBytes&);
 template Result<Certificates::Answer> ask(Line&, const Certificates&);
 template Result<RenewCertificates::Answer> ask(Line&, const RenewCertificates&);
 template Result<Replay::Answer> ask(Line&, const Replay&);
+template Result<RenewedClients::Answer> ask(Line&, const RenewedClients&);
 template Result<UsersVersion::Answer> ask(Line&, const UsersVersion&);
 template Result<Status::Answer> ask(Line&, const Status&);
 template Result<Serving::Answer> ask(Line&, const Serving&);

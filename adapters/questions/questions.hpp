@@ -16,6 +16,7 @@
 
 #include "adapters/journal/source.hpp"
 #include "adapters/pki/ca.hpp"
+#include "adapters/pki/client_files.hpp"
 #include "adapters/seed/volume_survey.hpp"
 #include "adapters/status/agent_status.hpp"
 #include "adapters/status/explained.hpp"
@@ -190,6 +191,13 @@ struct RenewCertificates {
     using Answer = std::vector<std::string>;
 };
 
+// The named clients whose files the replica's machine has, and renews.
+struct RenewedClients {
+    static constexpr const char* name = "renewed-clients";
+    static constexpr Span work{};
+    using Answer = std::vector<pki::ClientFiles>;
+};
+
 struct ReplayedLog {
     LogIndex snapshot;    // a start replays the entries after it
     LogIndex v2_request;  // DiskReport::v2_request
@@ -205,7 +213,7 @@ struct Replay {
 using VolumeQuestion =
     std::variant<EtcdLog, FindProbe, Decisions, Journal, JournalRecords, SetAside, PurgeSetAside,
                  AcceptLoss, Survey, Salvaged, SalvagedBytes, Certificates, RenewCertificates,
-                 Replay, UsersVersion>;
+                 Replay, UsersVersion, RenewedClients>;
 
 // For the questions below, `work` is all the time that the agent gets. A failure is `unavailable`
 // if the agent has not got the question, and `unknown` if it may have: then it may take effect.
