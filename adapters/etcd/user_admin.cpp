@@ -39,7 +39,13 @@ pb::AuthUserRequest with_password(const std::string& user, const std::string& pa
     return request;
 }
 
+std::string first_key_of(const KeyRight& right) {
+    return right.first.empty() ? std::string(smallest_key) : right.first;
+}
+
 }  // namespace
+
+KeyRight right_to_prefix(const std::string& prefix) { return {prefix, prefix_end(prefix)}; }
 
 Result<UserAdmin> UserAdmin::at(const ClientPort& port) {
     const Url url = QUORATE_TRY(parse_url(port.url));
@@ -96,33 +102,41 @@ Result<void> UserAdmin::delete_role(const std::string& role) const {
     return {};
 }
 
-Result<std::vector<std::string>> UserAdmin::prefixes_of(const std::string& role) const {
+Result<std::vector<KeyRight>> UserAdmin::rights_of(const std::string& role) const {
     const auto found = QUORATE_TRY(ask(*link_, url_, methods::role_get, named(role), "not found"));
-    std::vector<std::string> prefixes;
-    if (!found) return prefixes;
+    std::vector<KeyRight> rights;
+    if (!found) return rights;
     for (const pb::Permission& permission : found->perm())
-        prefixes.push_back(permission.key() == smallest_key ? "" : permission.key());
-    return prefixes;
+        rights.push_back({permission.key() == smallest_key ? "" : permission.key(),
+                          permission.range_end(), permission.permtype() != pb::Permission::READ});
+    return rights;
 }
 
-Result<void> UserAdmin::allow(const std::string& role, const std::string& prefix) const {
+Result<void> UserAdmin::allow(const std::string& role, const KeyRight& right) const {
     pb::AuthRoleGrantPermissionRequest request;
     request.set_name(role);
     pb::Permission& permission = *request.mutable_perm();
-    permission.set_permtype(pb::Permission::READWRITE);
-    permission.set_key(prefix.empty() ? std::string(smallest_key) : prefix);
-    permission.set_range_end(prefix_end(prefix));
+    permission.set_permtype(right.may_write ? pb::Permission::READWRITE : pb::Permission::READ);
+    permission.set_key(first_key_of(right));
+    permission.set_range_end(right.end);
     QUORATE_TRY(ask(*link_, url_, methods::role_grant_permission, request));
     return {};
 }
 
-Result<void> UserAdmin::revoke_all_keys(const std::string& role) const {
+Result<void> UserAdmin::revoke(const std::string& role, const KeyRight& right) const {
     pb::AuthRoleRevokePermissionRequest request;
     request.set_role(role);
-    request.set_key(std::string(smallest_key));
-    request.set_range_end(prefix_end(""));
+    request.set_key(first_key_of(right));
+    request.set_range_end(right.end);
     QUORATE_TRY(ask(*link_, url_, methods::role_revoke_permission, request, "not granted"));
     return {};
+}
+
+Result<bool> UserAdmin::accepts_password(const std::string& user,
+                                         const std::string& password) const {
+    const auto login = QUORATE_TRY(ask(*link_, url_, methods::authenticate,
+                                       with_password(user, password), "authentication failed"));
+    return login.has_value();
 }
 
 Result<void> UserAdmin::enable_authentication() const {

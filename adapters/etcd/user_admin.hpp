@@ -18,6 +18,17 @@ inline constexpr const char* root = "root";
 
 class Link;
 
+// The right of a role to a range of keys.
+struct KeyRight {
+    std::string first;  // empty: the range begins before all keys
+    std::string end;    // etcd's range_end
+    bool may_write = true;
+    bool operator==(const KeyRight&) const = default;
+};
+
+// To the keys that begin with `prefix`; empty: to all keys.
+KeyRight right_to_prefix(const std::string& prefix);
+
 class UserAdmin {
   public:
     static Result<UserAdmin> at(const ClientPort& port);  // does not connect yet
@@ -35,12 +46,14 @@ class UserAdmin {
     Result<std::vector<std::string>> roles() const;
     Result<void> add_role(const std::string& role) const;
     Result<void> delete_role(const std::string& role) const;
-    // The first key of each range that the role has a right to; an empty one stands for all keys.
-    Result<std::vector<std::string>> prefixes_of(const std::string& role) const;
-    // To read and write the keys that begin with `prefix`; empty: all keys.
-    Result<void> allow(const std::string& role, const std::string& prefix) const;
-    // Takes back what allow() has given for the empty prefix.
-    Result<void> revoke_all_keys(const std::string& role) const;
+    // Empty also if there is no such role.
+    Result<std::vector<KeyRight>> rights_of(const std::string& role) const;
+    // It replaces the role's right to the same keys.
+    Result<void> allow(const std::string& role, const KeyRight& right) const;
+    Result<void> revoke(const std::string& role, const KeyRight& right) const;
+
+    // Only while authentication is on. The tokens that the user has stay valid.
+    Result<bool> accepts_password(const std::string& user, const std::string& password) const;
 
     Result<void> enable_authentication() const;
     Result<void> disable_authentication() const;

@@ -101,7 +101,7 @@ WIDE = [
 # The parts of tools/quorate, from the bottom up: folders, and the files beside them. Each includes only earlier ones.
 COMMAND_LAYERS = ("accept_loss distribution_table home etcd_access user encryption distributions systemd print remote restore "
                   "history "
-                  "rollout migration clients kubernetes places salvage_plan salvage server adopt up guide verbs plugin main").split()
+                  "clients rollout migration kubernetes places salvage_plan salvage server adopt up guide verbs plugin main").split()
 
 # Libraries that only these files may include, and why.
 ONLY = [

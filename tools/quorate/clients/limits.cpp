@@ -15,7 +15,6 @@ namespace quorate::cli {
 namespace {
 
 constexpr Span clients_read_deadline = seconds(30);
-constexpr Span deadline_in_status = seconds(2);
 constexpr Span member_restart_timeout = minutes(5);
 // A role without users or permissions.
 constexpr const char* former_watches_note = "quorate-former-watches";
@@ -118,16 +117,16 @@ Result<etcd::ClientUse> use_of_members(const ClusterStatus& status, const Client
     return all;
 }
 
-Result<std::vector<std::string>> find_limits_not_in_force(Remote& target) {
-    const auto clients = QUORATE_TRY(target.clients("status"));
-    const auto unlisted = QUORATE_TRY(clients->unlisted());
+Result<std::vector<std::string>> find_limits_not_in_force(const Remote& target,
+                                                          const Inventory& inventory) {
     std::vector<std::string> found;
-    // A question about users is an entry in etcd's log, which a cluster without clients is spared.
-    if (unlisted.empty() && QUORATE_TRY(clients->list()).empty()) return found;
-    const ServingMember member = QUORATE_TRY(target.member(MemberChoice::any));
-    const bool is_on = QUORATE_TRY(authentication_is_on(member, deadline_in_status));
-    const auto users = QUORATE_TRY(etcd::UserAdmin::at(*member.port));
-    const ClusterRights rights = QUORATE_TRY(read_rights(users, is_on));
+    if (!inventory.users) return found;
+    const auto unlisted = QUORATE_TRY(inventory.clients->unlisted());
+    const bool is_on = inventory.is_authentication_on;
+    // Each user takes two questions, which the usual case does not need.
+    const ClusterRights rights = is_on && unlisted.empty()
+                                     ? ClusterRights{is_on, {}, inventory.roles}
+                                     : QUORATE_TRY(read_rights(*inventory.users, is_on));
     if (const auto limits = rights.limits(); !is_on && !limits.empty())
         found.push_back(limits.front() +
                         ", but every certificate has all rights while authentication is off; run " +
@@ -135,8 +134,13 @@ Result<std::vector<std::string>> find_limits_not_in_force(Remote& target) {
     if (is_on && rights.roles.contains(former_watches_note))
         found.push_back("a client that has lost rights may still have a watch open; run " +
                         target.command("auth enable"));
+    // On servers, a client that still has its role was not removed: a restore has left its files.
+    const auto needs_renewal = [&](const ClientRow& row) {
+        return target.own_folder() && rights.roles.contains(role_of_client(row.user()));
+    };
     for (const ClientRow& row : unlisted)
-        if (!rights.was_removed(row.user()) && (!is_on || rights.users.contains(row.user())))
+        if (!rights.was_removed(row.user()) && !needs_renewal(row) &&
+            (!is_on || rights.users.contains(row.user())))
             found.push_back("client " + row.name() +
                             " is no longer listed, but its certificate still works; run " +
                             target.command("client remove " + row.name()));
@@ -184,6 +188,10 @@ Result<void> note_former_watches(const ClientSession& session) {
     return session.users.add_role(former_watches_note);
 }
 
+bool has_former_watches(const ClusterRights& rights) {
+    return rights.roles.contains(former_watches_note);
+}
+
 Result<void> end_former_watches(Remote& target, const ClientSession& session) {
     const auto roles = QUORATE_TRY(session.users.roles());
     if (std::ranges::count(roles, former_watches_note) == 0) return {};
@@ -203,8 +211,8 @@ Result<void> end_former_watches(Remote& target, const ClientSession& session) {
     return QUORATE_TRY(etcd::UserAdmin::at(*member.port)).delete_role(former_watches_note);
 }
 
-std::vector<std::string> limits_not_in_force(Remote& target) {
-    return find_limits_not_in_force(target).value_or(std::vector<std::string>());
+std::vector<std::string> limits_not_in_force(const Remote& target, const Inventory& inventory) {
+    return find_limits_not_in_force(target, inventory).value_or(std::vector<std::string>());
 }
 
 }  // namespace quorate::cli

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "tools/quorate/clients/session.hpp"
+#include "tools/quorate/clients/inventory.hpp"
 
 namespace quorate::cli {
 
@@ -31,11 +31,12 @@ Result<void> turn_authentication_on(const ClientSession& session);
 // Call it before a client loses rights. The note stays in etcd until end_former_watches() has
 // succeeded, so that a repeated command restarts the members only if the first one did not.
 Result<void> note_former_watches(const ClientSession& session);
+bool has_former_watches(const ClusterRights& rights);
 // After such a note, restarts the members if a client may have a watch open. Prints the steps.
 Result<void> end_former_watches(Remote& target, const ClientSession& session);
 
-// For `status`: a sentence with its next step for each limit that is not in force. Empty also if
-// that cannot be found out quickly.
-std::vector<std::string> limits_not_in_force(Remote& target);
+// A sentence with its next step for each limit that is not in force. Empty also if etcd does not
+// answer.
+std::vector<std::string> limits_not_in_force(const Remote& target, const Inventory& inventory);
 
 }  // namespace quorate::cli

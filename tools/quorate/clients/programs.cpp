@@ -1,5 +1,7 @@
 #include "tools/quorate/clients/programs.hpp"
 
+#include <algorithm>
+
 #include "adapters/base/wording.hpp"
 #include "adapters/json/field.hpp"
 #include "adapters/json/text.hpp"
@@ -91,5 +93,11 @@ constexpr ClientProgram known_programs[] = {
 }  // namespace
 
 std::span<const ClientProgram> client_programs() { return known_programs; }
+
+const ClientProgram& program_named(std::string_view name) {
+    const auto programs = client_programs();
+    const auto found = std::ranges::find(programs, name, &ClientProgram::name);
+    return found == programs.end() ? programs.front() : *found;
+}
 
 }  // namespace quorate::cli

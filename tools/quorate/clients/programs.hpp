@@ -4,6 +4,7 @@
 
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "tools/quorate/clients/clients.hpp"
@@ -23,5 +24,7 @@ struct ClientProgram {
 };
 
 std::span<const ClientProgram> client_programs();
+// etcdctl, if no program has this name.
+const ClientProgram& program_named(std::string_view name);
 
 }  // namespace quorate::cli

@@ -20,9 +20,11 @@ struct UserRights {
     bool is_client = false;
     std::vector<std::string> other_roles = {};  // beside the client's own, such as root
     std::vector<std::string> prefixes = {};     // of its own role; an empty one is all keys
+    std::set<std::string> read_only = {};       // those of `prefixes` that it may not write
 
-    bool has_all_keys() const;
-    bool is_limited() const { return is_client && !has_all_keys(); }
+    bool has_all_keys() const;  // at least to read them
+    bool is_read_only() const;
+    bool is_limited() const { return is_client && (!has_all_keys() || read_only.contains("")); }
 };
 
 struct ClusterRights {
@@ -41,7 +43,7 @@ struct ClusterRights {
 
 Result<ClusterRights> read_rights(const etcd::UserAdmin& users, bool are_in_force);
 
-// "the role root", "/shop/* and /till/*", "all keys", "none"
+// "the role root", "/shop/* and /till/*", "all keys (read-only)", "none"
 std::string rights_text(const UserRights& rights);
 
 }  // namespace quorate::cli

@@ -4,6 +4,7 @@
 #include <map>
 #include <sstream>
 
+#include "adapters/base/base64.hpp"
 #include "adapters/json/field.hpp"
 #include "adapters/json/text.hpp"
 #include "adapters/kube/client_secret.hpp"
@@ -34,6 +35,19 @@ class ClientSecrets final : public Clients {
             }
         }
         return rows;
+    }
+
+    Result<Holdings> holdings(const std::vector<std::string>&) const override {
+        const std::vector<ClientRow> rows = QUORATE_TRY(list());
+        Holdings all;
+        for (const ClientRow& row : rows)
+            all.renewed.push_back({{row.user(), row.client.uses_gateway, row.kept_in, "",
+                                    certificates_[row.name()]}});
+        return all;
+    }
+
+    bool etcd_may_know_some() const override {
+        return !list().value_or(std::vector<ClientRow>()).empty() || !users().empty();
     }
 
     Result<std::vector<ClientRow>> unlisted() const override {
@@ -73,12 +87,17 @@ class ClientSecrets final : public Clients {
         const std::string address = "." + cluster_.space() + ".svc:2379";
         // vCluster's own Service leads to its API server.
         if (cluster_.is_in_vcluster())
-            return ClientAccess{
-                mount, {"https://" + cluster_.name() + "-headless" + address}, {mounting}};
-        return ClientAccess{mount,
-                            {"https://" + cluster_.name() + address},
-                            {mounting, "Give the client's pod the label " + cluster_.name() +
-                                           "-client: \"true\"."}};
+            return ClientAccess{mount,
+                                {"https://" + cluster_.name() + "-headless" + address},
+                                {mounting},
+                                "",
+                                gets_new_user};
+        return ClientAccess{
+            mount,
+            {"https://" + cluster_.name() + address},
+            {mounting, "Give the client's pod the label " + cluster_.name() + "-client: \"true\"."},
+            "",
+            gets_new_user};
     }
 
     Result<std::string> remove(const ClientRow& row) override {
@@ -112,6 +131,11 @@ class ClientSecrets final : public Clients {
             if (!whole.starts_with(prefix()) || whole == prefix() + "quorate-backup") continue;
             const std::string name = whole.substr(prefix().size());
             users_->emplace(name, kube::user_in_secret(secret, name));
+            const auto pem = [&](const char* path) {
+                return from_base64(text_field(secret, path)).value_or("");
+            };
+            certificates_[name] =
+                pki::describe_client_certificate(pem("/data/tls.crt"), pem("/data/ca.crt"));
         }
         return *users_;
     }
@@ -137,6 +161,7 @@ class ClientSecrets final : public Clients {
     Remote& remote_;
     const kubectl::Cluster& cluster_;
     mutable std::optional<std::map<std::string, std::string>> users_;
+    mutable std::map<std::string, pki::ClientCertificate> certificates_;  // filled with users_
     std::vector<std::unique_ptr<kubectl::Forward>> forwards_;
 };
 

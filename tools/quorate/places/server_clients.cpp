@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "adapters/base/files.hpp"
+#include "adapters/questions/questions.hpp"
 #include "adapters/server/peers/local_files.hpp"
 #include "adapters/server/peers/network.hpp"
 #include "adapters/server/setup/generations.hpp"
@@ -29,6 +30,50 @@ class ClientDirectories final : public Clients {
         for (const pki::NamedClient& client : clients)
             rows.push_back({client, client.directory});
         return rows;
+    }
+
+    Result<Holdings> holdings(const std::vector<std::string>& unasked) const override {
+        // Under `up`, the directory of server 0 may be gone for a moment.
+        Holdings all{.here = layout_.is_of_up()
+                                 ? "0"
+                                 : QUORATE_TRY(servers::read_local_server(layout_)).options.name};
+        if (const auto ca = pki::read_ca(layout_.pki()).value_or(std::nullopt))
+            all.cas = pki::fingerprints_in(ca->certificates);
+        const auto own = QUORATE_TRY(pki::files_of_clients(layout_.pki()));
+        for (const pki::ClientFiles& files : own)
+            all.renewed.push_back({files, all.here});
+        all.servers = {all.here};
+        if (layout_.is_of_up()) return all;
+        const auto view = servers::ask_view(layout_).value_or(consensus::ServerView());
+        all.lists_all_servers = view.state.has_value();
+        std::vector<Replica> asked;
+        for (const Replica& replica : remote_.replicas()) {
+            if (replica.host == all.here) continue;
+            all.servers.push_back(replica.host);
+            // A question to a server that is off would hold the command up until its deadline.
+            if (std::ranges::count(view.answering, replica.ordinal) == 0 ||
+                std::ranges::count(unasked, replica.host) > 0)
+                all.silent.push_back(replica.host);
+            else
+                asked.push_back(replica);
+        }
+        for (const auto& [replica, answer] :
+             ask_each(remote_, asked, questions::RenewedClients{})) {
+            if (!answer) all.silent.push_back(replica.host);
+            for (const pki::ClientFiles& files :
+                 answer.value_or(questions::RenewedClients::Answer()))
+                if (pki::is_client_name(pki::client_of_user(files.user)))
+                    all.renewed.push_back({files, replica.host});
+        }
+        return all;
+    }
+
+    bool etcd_may_know_some() const override {
+        const auto has_some = [](const auto& rows) { return !rows || !rows->empty(); };
+        if (has_some(list()) || has_some(unlisted())) return true;
+        const auto own = servers::read_local_server(remote_.layout());
+        return !own ||
+               remote_.ask(own->self.replica, questions::UsersVersion{}) != std::uint64_t{0};
     }
 
     // A directory that --to has named is not known any more.
@@ -75,7 +120,13 @@ class ClientDirectories final : public Clients {
         }
         // The client was removed on another server, so etcd refuses this certificate anyway.
         if (before != rows.end() && before->user() != client.name) QUORATE_TRY(remove(*before));
+        const auto state_of_files = [&] {
+            return std::pair(read_file(client.directory / "tls.crt").value_or(std::nullopt),
+                             read_file(client.directory / "ca.crt").value_or(std::nullopt));
+        };
+        const auto files_before = state_of_files();
         QUORATE_TRY(pki::add_client(layout_.pki(), client, group));
+        access.has_changed = before == rows.end() || state_of_files() != files_before;
         return access;
     }
 

@@ -8,15 +8,18 @@
 
 #include "adapters/pki/ca_rotation.hpp"
 #include "core/model/operation.hpp"
+#include "tools/cli/outcome.hpp"
 #include "tools/quorate/remote/remote.hpp"
 
 namespace quorate::cli {
 
-// Prints each step. `timeout` is passed to watch_operation().
-Result<void> rotate_ca(Remote& target, CaStore& store, pki::CaRollout step, Span timeout);
+// Prints each step. `timeout` is passed to watch_operation(). The second step is refused while a
+// client has a certificate of the old CA, unless `cut_off` names that client.
+Result<Outcome> rotate_ca(Remote& target, CaStore& store, pki::CaRollout step,
+                          const std::vector<std::string>& cut_off, Span timeout);
 
 // Takes both steps without a pause, and watches them. `servers`: those that are no longer trusted.
-Result<void> lock_out(Remote& target, CaStore& store, const std::vector<std::string>& servers,
-                      Span timeout);
+Result<Outcome> lock_out(Remote& target, CaStore& store, const std::vector<std::string>& servers,
+                         Span timeout);
 
 }  // namespace quorate::cli

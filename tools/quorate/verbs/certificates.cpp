@@ -9,6 +9,7 @@
 #include "adapters/pki/pki.hpp"
 #include "adapters/questions/json_fields.hpp"
 #include "tools/cli/duration.hpp"
+#include "tools/quorate/clients/renewal.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/target.hpp"
 #include "tools/quorate/rollout/ca_rotation.hpp"
@@ -25,6 +26,7 @@ struct CertificatesArguments : TargetArguments {
     Duration step_timeout = "5m";
     bool replaces_ca = false;
     bool finish = false;
+    std::vector<std::string> cut_off;
 };
 
 using CertificateRows = std::vector<std::vector<std::string>>;
@@ -36,6 +38,26 @@ CertificateRows rows_of_folder(const CertificateFolder& folder) {
         rows.push_back(
             {file, purpose, subject, fingerprint, signed_by.empty() ? "-" : signed_by, ends});
     return rows;
+}
+
+// With an empty line before it. Empty: the cluster has no named client.
+std::string table_of_clients(const Inventory& inventory) {
+    if (inventory.files.empty()) return {};
+    CertificateRows rows = {{"CLIENT", "FILES", "RENEWED-BY", "SIGNED-BY", "ENDS"}};
+    for (const KnownFiles& known : inventory.files) {
+        const std::string& signer = known.copy.files.certificate.signed_by;
+        rows.push_back({known.copy.name(), place_text(known), renewal_text(known),
+                        signer.empty() ? "-" : signer, end_text(known)});
+    }
+    return "\n" + render_table(rows);
+}
+
+Json json_with_clients(const CertificateFolder& folder, const Inventory& inventory) {
+    Json json = encoded(folder);
+    Json& clients = json["clients"] = Json::array();
+    for (const KnownFiles& known : inventory.files)
+        clients.push_back(files_json(known));
+    return json;
 }
 
 // A newline before each file. Empty: this machine has no adopted etcd with certificates.
@@ -57,9 +79,9 @@ std::string ends_of_owners_certificates(const Remote& target) {
 }
 
 Result<void> print_certificates(const Remote& target, const CertificateFolder& folder,
-                                const OutputFormat& format) {
-    if (printed(format, encoded(folder))) return {};
-    std::cout << render_table(rows_of_folder(folder));
+                                const Inventory& inventory, const OutputFormat& format) {
+    if (printed(format, json_with_clients(folder, inventory))) return {};
+    std::cout << render_table(rows_of_folder(folder)) << table_of_clients(inventory);
     const std::string owners = ends_of_owners_certificates(target);
     if (folder.ca_stage == pki::Stage::settled && !owners.empty())
         std::cout << "the adopted etcd uses none of these, but its owner's:" << owners;
@@ -78,7 +100,7 @@ Result<void> print_certificates(const Remote& target, const CertificateFolder& f
 }
 
 Result<void> print_certificates(const Remote&, const std::vector<Reply<CertificateFolder>>& replies,
-                                const OutputFormat& format) {
+                                const Inventory& inventory, const OutputFormat& format) {
     Json all = Json::array();
     CertificateRows rows = rows_of_folder({});
     rows.front().insert(rows.front().begin(), "POD");
@@ -88,7 +110,7 @@ Result<void> print_certificates(const Remote&, const std::vector<Reply<Certifica
             silent += replica.name + " does not answer: " + folder.error().what + "\n";
             continue;
         }
-        all.emplace_back(encoded(*folder)).emplace("pod", replica.name);
+        all.emplace_back(json_with_clients(*folder, inventory)).emplace("pod", replica.name);
         CertificateRows own = rows_of_folder(*folder);
         own.erase(own.begin());  // the headings
         for (auto& row : own) {
@@ -96,7 +118,8 @@ Result<void> print_certificates(const Remote&, const std::vector<Reply<Certifica
             rows.push_back(std::move(row));
         }
     }
-    if (!printed(format, all)) std::cout << render_table(rows) << silent << std::flush;
+    if (!printed(format, all))
+        std::cout << render_table(rows) << table_of_clients(inventory) << silent << std::flush;
     if (any_answered(replies) || replies.empty()) return {};
     return already_printed(FailureCause::unreachable);
 }
@@ -104,22 +127,31 @@ Result<void> print_certificates(const Remote&, const std::vector<Reply<Certifica
 Result<void> list_certificates(const CertificatesArguments& arguments) {
     const auto target = QUORATE_TRY(find_remote(arguments, Needs::files));
     const auto listing = QUORATE_TRY(certificates_in(*target, chosen_replicas(*target, arguments)));
-    return std::visit(
-        [&](const auto& found) { return print_certificates(*target, found, arguments.format); },
-        listing);
+    const auto found = take_inventory(*target, {.is_urgent = true});
+    const Inventory none;
+    const Inventory& inventory = found ? *found : none;
+    const auto print = [&](const auto& folders) {
+        return print_certificates(*target, folders, inventory, arguments.format);
+    };
+    QUORATE_TRY(std::visit(print, listing));
+    if (const auto gap = found ? found->gap : found.error())
+        warn("clients may be missing from the list: " + text_of(*gap));
+    for (const checkup::Finding& finding : unrenewed_clients(*target, inventory))
+        warn(finding.evidence + "; " + finding.next_step);
+    return {};
 }
 
-Result<void> rotate(const CertificatesArguments& arguments) {
+Result<Outcome> rotate(const CertificatesArguments& arguments) {
     const auto target = QUORATE_TRY(find_remote(arguments, Needs::files));
     if (arguments.replaces_ca) {
         const auto store = QUORATE_TRY(as_input(target->ca_store("certificates rotate --ca")));
         const auto step = arguments.finish ? pki::CaRollout::finish : pki::CaRollout::begin;
-        return rotate_ca(*target, *store, step, arguments.step_timeout);
+        return rotate_ca(*target, *store, step, arguments.cut_off, arguments.step_timeout);
     }
     QUORATE_TRY(target->check_owner());
     const auto renewed = QUORATE_TRY(renew_certificates(*target));
     std::cout << renewed << std::flush;
-    return {};
+    return changed();
 }
 
 }  // namespace
@@ -140,10 +172,15 @@ void add_certificates(const Verb& program, NewLocator new_locator) {
         .add_flag("--finish", arguments->finish,
                   "with --ca: removes the old CA, once clients have restarted with the new files")
         .needs("--ca");
+    rotating
+        .add_list(
+            "--cut-off", [arguments](const auto& name) { arguments->cut_off.push_back(name); },
+            "with --finish: clients that may stop working, as they have the old CA's files")
+        .needs("--finish");
     arguments->locator->add_options(rotating);
     rotating.add_option("--timeout", arguments->step_timeout, "how long to watch each step")
         .show_default();
-    rotating.runs([arguments] { return rotate(*arguments); });
+    runs_change(rotating, [arguments] { return rotate(*arguments); });
 }
 
 }  // namespace quorate::cli

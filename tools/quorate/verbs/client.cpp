@@ -8,10 +8,15 @@
 #include "adapters/base/password_file.hpp"
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/base/wording.hpp"
+#include "adapters/json/text.hpp"
 #include "adapters/pki/pki.hpp"
+#include "tools/cli/outcome.hpp"
 #include "tools/quorate/clients/bundle.hpp"
 #include "tools/quorate/clients/limits.hpp"
+#include "tools/quorate/clients/notes.hpp"
+#include "tools/quorate/clients/password.hpp"
 #include "tools/quorate/clients/programs.hpp"
+#include "tools/quorate/clients/renewal.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/target.hpp"
 #include "tools/quorate/user/named_files.hpp"
@@ -27,16 +32,14 @@ struct ClientArguments : TargetArguments {
     std::string program;
     std::optional<std::string> prefix;
     bool all_keys = false;
+    bool is_read_only = false;
     std::string password_file;
     std::string to;
     std::string group;
 };
 
 const ClientProgram& program_of(const ClientArguments& arguments) {
-    const std::string& wanted = arguments.program.empty() ? arguments.name : arguments.program;
-    const auto programs = client_programs();
-    const auto found = std::ranges::find(programs, wanted, &ClientProgram::name);
-    return found == programs.end() ? programs.front() : *found;
+    return program_named(arguments.program.empty() ? arguments.name : arguments.program);
 }
 
 Result<void> check_client_arguments(const ClientArguments& arguments) {
@@ -53,6 +56,8 @@ Result<void> check_client_arguments(const ClientArguments& arguments) {
     if (program.needs_root && arguments.prefix)
         return refused(std::string(program.name) + " compacts etcd, so it needs all keys",
                        "--prefix");
+    if (program.needs_root && arguments.is_read_only)
+        return refused(std::string(program.name) + " cannot work without writing", "--read-only");
     if (arguments.prefix && arguments.all_keys)
         return refused("give either --prefix or --all-keys", "--prefix " + *arguments.prefix);
     return {};
@@ -84,6 +89,7 @@ std::vector<std::string> note_users_before(const std::optional<ClientRow>& row,
 // The client's role goes last, so that a command that was killed finds the client again.
 Result<void> remove_user(const etcd::UserAdmin& users, const std::string& user) {
     QUORATE_TRY(users.delete_user(user));
+    QUORATE_TRY(users.delete_role(role_of_password(user)));
     QUORATE_TRY(users.add_role(role_of_removed(user)));
     return users.delete_role(role_of_client(user));
 }
@@ -115,14 +121,15 @@ Result<void> check_rights(const UserRights& before, bool is_listed,
     }
     // Only etcd keeps the prefixes, so a migration can lose them.
     if (before.prefixes.empty() && !arguments.prefix && !arguments.all_keys &&
-        std::string_view(program.prefix).empty() && is_listed)
+        !arguments.is_read_only && std::string_view(program.prefix).empty() && is_listed)
         return refused("needs --prefix or --all-keys, which say what it may use", subject);
     return {};
 }
 
-// Without --prefix, a client that has rights gets no further ones.
+// Without --prefix, a client that has rights gets no further ones. A read-only one stays so.
 UserRights rights_after(UserRights rights, const ClientArguments& arguments) {
     const ClientProgram& program = program_of(arguments);
+    const bool is_read_only = arguments.is_read_only || rights.is_read_only();
     rights.is_client = true;
     if (program.needs_root) {
         rights.other_roles = {etcd::root};
@@ -132,7 +139,9 @@ UserRights rights_after(UserRights rights, const ClientArguments& arguments) {
         std::erase_if(rights.prefixes,
                       [&](const std::string& one) { return one.empty() || one == prefix; });
         rights.prefixes.push_back(prefix);
+        if (!prefix.empty()) rights.read_only.erase("");
     }
+    if (is_read_only) rights.read_only = {rights.prefixes.begin(), rights.prefixes.end()};
     return rights;
 }
 
@@ -154,39 +163,79 @@ Result<Grant> plan_grant(const ClientSession& session, const std::vector<ClientR
                        "client " + arguments.name);
     const bool exists = all.users.contains(grant.user);
     const UserRights before = all.users[grant.user];
-    QUORATE_TRY(check_rights(before, row.has_value(), arguments));
     if (program_of(arguments).uses_gateway && arguments.password_file.empty() && !exists) {
-        if (!arguments.prefix) return grant;
+        if (!arguments.prefix && !arguments.is_read_only) return grant;
         return refused("needs --password-file: a program that speaks JSON logs in with a password",
-                       "--prefix " + *arguments.prefix);
+                       arguments.prefix ? "--prefix " + *arguments.prefix : "--read-only");
     }
+    QUORATE_TRY(check_rights(before, row.has_value(), arguments));
     grant.rights = rights_after(before, arguments);
-    grant.sets_limit = grant.rights->is_limited() && (arguments.prefix || before.prefixes.empty());
+    grant.sets_limit = grant.rights->is_limited() &&
+                       (arguments.prefix || arguments.is_read_only || before.prefixes.empty());
     const bool was_in_use = exists || (row && row->user() == grant.user);
+    // A client that only loses the right to write may keep its watches.
+    const bool loses_keys = !grant.rights->has_all_keys();
     grant.takes_rights =
         grant.sets_limit &&
-        (all.are_in_force ? before.has_all_keys() : was_in_use || !session.rights.limits().empty());
+        (all.are_in_force ? loses_keys && before.has_all_keys()
+                          : (loses_keys && was_in_use) || !session.rights.limits().empty());
     return grant;
 }
 
-Result<void> carry_out(const Grant& grant, const etcd::UserAdmin& users,
-                       const std::optional<std::string>& password) {
+// False: the role had these rights already.
+Result<bool> set_key_rights(const etcd::UserAdmin& users, const std::string& role,
+                            const UserRights& wanted) {
+    bool has_changed = false;
+    const auto held = QUORATE_TRY(users.rights_of(role));
+    for (const etcd::KeyRight& right : held) {
+        if (!right.may_write || !wanted.is_read_only()) continue;
+        QUORATE_TRY(users.allow(role, {right.first, right.end, false}));
+        has_changed = true;
+    }
+    // A prefix that the role has already may be read-only by an administrator's choice.
+    for (const std::string& prefix : wanted.prefixes) {
+        if (std::ranges::count(held, prefix, &etcd::KeyRight::first) > 0) continue;
+        etcd::KeyRight right = etcd::right_to_prefix(prefix);
+        right.may_write = !wanted.read_only.contains(prefix);
+        QUORATE_TRY(users.allow(role, right));
+        has_changed = true;
+    }
+    for (const etcd::KeyRight& right : held) {
+        if (!right.first.empty() || wanted.has_all_keys()) continue;
+        QUORATE_TRY(users.revoke(role, right));
+        has_changed = true;
+    }
+    return has_changed;
+}
+
+// False: etcd's users were as wanted. Each change costs the backup a full snapshot, so none is made
+// in vain. `turns_on`: the caller turns authentication on next.
+Result<bool> carry_out(const Grant& grant, const ClientSession& session,
+                       const std::optional<std::string>& password, bool turns_on) {
+    const etcd::UserAdmin& users = session.users;
     for (const std::string& user : grant.removed_users)
         QUORATE_TRY(remove_user(users, user));
-    if (!grant.rights) return {};
-    QUORATE_TRY(users.add_user(grant.user, password));
+    bool has_changed = !grant.removed_users.empty();
+    if (!grant.rights) return has_changed;
+    const auto found = session.rights.users.find(grant.user);
+    const bool exists = found != session.rights.users.end();
+    const UserRights before = exists ? found->second : UserRights{};
+    if (password)
+        has_changed |= QUORATE_TRY(ensure_password(session, grant.user, *password, turns_on));
+    else if (!exists)
+        QUORATE_TRY(users.add_user(grant.user, std::nullopt));
     const std::string role = role_of_client(grant.user);
-    QUORATE_TRY(users.add_role(role));
-    QUORATE_TRY(users.grant_role(grant.user, role));
-    for (const std::string& other : grant.rights->other_roles)
+    if (!before.is_client) {
+        QUORATE_TRY(users.add_role(role));
+        QUORATE_TRY(users.grant_role(grant.user, role));
+        has_changed = true;
+    }
+    for (const std::string& other : grant.rights->other_roles) {
+        if (std::ranges::count(before.other_roles, other) > 0) continue;
         QUORATE_TRY(users.grant_role(grant.user, other));
-    // A prefix that the role has already may be read-only by an administrator's choice.
-    const auto held = QUORATE_TRY(users.prefixes_of(role));
-    for (const std::string& prefix : grant.rights->prefixes)
-        if (std::ranges::count(held, prefix) == 0) QUORATE_TRY(users.allow(role, prefix));
-    if (grant.rights->is_limited() && std::ranges::count(held, "") > 0)
-        QUORATE_TRY(users.revoke_all_keys(role));
-    return {};
+        has_changed = true;
+    }
+    return QUORATE_TRY(set_key_rights(users, role, *grant.rights)) || has_changed;
 }
 
 // `is_on`: etcd's authentication.
@@ -195,9 +244,10 @@ std::string grant_in_words(const Remote& target, const Grant& grant, bool is_on)
         return "It has no etcd user. For authentication, repeat this command with --password-file.";
     if (grant.rights->is_limited() && !is_on)
         return "It may use all keys until you run " + target.command("auth enable") + ".";
-    return "Its etcd user " + grant.user +
-           (grant.rights->other_roles.empty() ? " may read and write " : " has ") +
-           rights_text(*grant.rights) + ".";
+    const bool may_write_all = grant.rights->other_roles.empty() && grant.rights->read_only.empty();
+    return "Its etcd user " + grant.user + (may_write_all ? " may read and write " : " has ") +
+           rights_text(*grant.rights) +
+           (grant.rights->is_read_only() ? ". To let it write, remove it and add it again." : ".");
 }
 
 // The settings on stdout are read by a shell, so the steps of a restart go to stderr.
@@ -214,6 +264,7 @@ Result<ClientAccess> write_bundle(const ClientArguments& arguments, const Client
     const auto validity = QUORATE_TRY(pki::validity_of(here.directory / "tls.crt"));
     const auto archive = QUORATE_TRY(bundle_of(here.directory, folder, arguments.group));
     const NamedOutput output(arguments.to);
+    const bool is_new = !output.exists();
     QUORATE_TRY(replace_file(output.path(), archive));
     QUORATE_TRY(output.deliver());
     const std::string file = as_word(std::filesystem::path(arguments.to).filename());
@@ -222,10 +273,36 @@ Result<ClientAccess> write_bundle(const ClientArguments& arguments, const Client
         here.endpoints,
         {file + " has its key. On the client's machine, run: sudo tar -xf " + file + " -C /etc",
          "That copy expires at " + utc_text(validity.end) + ". Repeat both commands after " +
-             utc_text(validity.due) + ", and when the CA is replaced."}};
+             utc_text(validity.due) + ", and when the CA is replaced."},
+        "",
+        here.has_changed || is_new};
 }
 
-Result<void> add_named_client(const ClientArguments& arguments) {
+// Lets etcd remember the files that this server has made. Adds a sentence to `access` for each set
+// of files that etcd forgets instead.
+Result<void> note_files(const ClientSession& session, const std::string& user,
+                        const ClientArguments& arguments, ClientAccess& access) {
+    const Holdings holdings = QUORATE_TRY(session.clients->holdings({}));
+    const auto own = std::ranges::find_if(holdings.renewed, [&](const ClientCopy& copy) {
+        return copy.server == holdings.here && copy.files.user == user;
+    });
+    if (holdings.here.empty() || own == holdings.renewed.end()) return {};
+    ClientCopy made = *own;
+    if (arguments.to.ends_with(".tar")) {
+        made.archive = std::filesystem::path(arguments.to).filename();
+        made.files.group = arguments.group;
+    }
+    const NoteChanges changes = notes_after_add(made, holdings, session.rights.roles);
+    for (const auto& [copy, role] : changes.deleted)
+        if (copy.archive.empty() && holdings.has_left(copy.server))
+            access.notes.push_back(
+                "Its files on the former server " + json_line(copy.server) +
+                " are not renewed, and are no longer listed. Give a program there an archive.");
+    access.has_changed |= !changes.are_none();
+    return write_notes(changes, session.users);
+}
+
+Result<Outcome> add_named_client(const ClientArguments& arguments) {
     QUORATE_TRY(as_input(check_client_arguments(arguments)));
     std::optional<std::string> password;
     if (!arguments.password_file.empty()) {
@@ -243,7 +320,8 @@ Result<void> add_named_client(const ClientArguments& arguments) {
     pki::NamedClient client{grant.user, program.uses_gateway};
     const bool turns_on = grant.sets_limit && !session.rights.are_in_force;
     if (turns_on) {
-        PlannedClients planned{rows, session.rights, program.uses_gateway};
+        PlannedClients planned{QUORATE_TRY(from_cluster(rows_of_cluster(session))), session.rights,
+                               program.uses_gateway};
         planned.rows.push_back({client, ""});
         planned.rights.users[grant.user] = *grant.rights;
         QUORATE_TRY(from_cluster(check_all_clients(*target, session, planned)));
@@ -255,20 +333,35 @@ Result<void> add_named_client(const ClientArguments& arguments) {
     auto access = QUORATE_TRY(with_cause(
         FailureCause::refusal, session.clients->add(client, bundles ? "" : arguments.group)));
     if (grant.takes_rights) QUORATE_TRY(from_cluster(note_former_watches(session)));
-    QUORATE_TRY(from_cluster(carry_out(grant, session.users, password)));
+    const bool has_changed_users =
+        QUORATE_TRY(from_cluster(carry_out(grant, session, password, turns_on))) || turns_on ||
+        (grant.sets_limit && has_former_watches(session.rights));
     if (turns_on) QUORATE_TRY(from_cluster(turn_authentication_on(session)));
+    // The note of an archive must not claim a certificate that was never written.
+    if (bundles) access = QUORATE_TRY(write_bundle(arguments, access));
+    QUORATE_TRY(from_cluster(note_files(session, grant.user, arguments, access)));
     if (grant.sets_limit) QUORATE_TRY(from_cluster(end_watches_beside_settings(*target, session)));
-    if (bundles)
-        access = QUORATE_TRY(write_bundle(arguments, access));
-    else
+
+    const bool has_changed = has_changed_users || access.has_changed;
+    if (!has_changed) std::cout << "# Client " << arguments.name << " is unchanged.\n";
+    if (!bundles)
         std::cout << "# The agents renew the certificate of client " << arguments.name << ".\n";
     std::cout << "# " << grant_in_words(*target, grant, turns_on || session.rights.are_in_force)
               << "\n";
     if (turns_on) std::cout << "# For that limit, etcd's authentication was turned on.\n";
     for (const std::string& note : access.notes)
         std::cout << "# " << note << "\n";
-    std::cout << program.settings(grant.user, access) << std::flush;
-    return {};
+    const std::string settings = program.settings(grant.user, access);
+    std::cout << settings << std::flush;
+    // A script may take the last line of the text for the program's flags.
+    return Outcome{has_changed,
+                   "client " + arguments.name + " is set up",
+                   {{"client", arguments.name},
+                    {"user", grant.user},
+                    {"directory", access.directory.string()},
+                    {"endpoints", access.endpoints},
+                    {"settings", settings}},
+                   true};
 }
 
 std::string rights_in_list(const ClusterRights& all, const std::string& user) {
@@ -276,8 +369,9 @@ std::string rights_in_list(const ClusterRights& all, const std::string& user) {
     const std::string own = found != all.users.end() ? rights_text(found->second)
                             : all.was_removed(user)  ? "none: it was removed"
                                                      : "none: it has no etcd user";
-    if (all.are_in_force || (found != all.users.end() && found->second.has_all_keys())) return own;
-    return "all keys: authentication is off";
+    const bool has_no_limit =
+        found != all.users.end() && found->second.has_all_keys() && !found->second.is_limited();
+    return all.are_in_force || has_no_limit ? own : "all keys: authentication is off";
 }
 
 nlohmann::json rights_json(const ClusterRights& all, const std::string& user) {
@@ -286,63 +380,77 @@ nlohmann::json rights_json(const ClusterRights& all, const std::string& user) {
     return {{"user", has_user},
             {"roles", rights.other_roles},
             {"prefixes", rights.prefixes},
+            {"read_only", rights.is_read_only()},
             {"in_force", all.are_in_force}};
+}
+
+// nullopt: only the etcd user is known.
+std::optional<std::string> login_of(const pki::ClientFiles& files) {
+    if (files.directory.empty()) return std::nullopt;
+    return files.uses_gateway ? "password" : "certificate";
+}
+
+// One object for each user, with all of its files.
+nlohmann::json clients_json(const Inventory& inventory,
+                            const std::optional<ClusterRights>& rights) {
+    nlohmann::json all = nlohmann::json::array();
+    for (const KnownFiles& known : inventory.files) {
+        const pki::ClientFiles& files = known.copy.files;
+        const auto login = login_of(files);
+        if (all.empty() || all.back()["user"] != files.user)
+            all.push_back({{"name", known.copy.name()},
+                           {"user", files.user},
+                           {"login", login ? nlohmann::json(*login) : nullptr},
+                           {"rights", rights ? rights_json(*rights, files.user) : nullptr},
+                           {"certificate", nullptr},
+                           {"files", nlohmann::json::array()}});
+        if (known.renewal == Renewal::by_agents && known.copy.server == inventory.holdings.here)
+            all.back()["certificate"] = files.directory;
+        if (!files.directory.empty()) all.back()["files"].push_back(files_json(known));
+    }
+    return all;
 }
 
 Result<void> list_named_clients(const ClientArguments& arguments) {
     const auto target = QUORATE_TRY(find_remote(arguments, Needs::files));
-    const auto clients = QUORATE_TRY(from_cluster(target->clients("client list")));
-    const auto rows = QUORATE_TRY(clients->list());
-    const auto session = open_client_session(*target, "client list");
-    const ClusterRights rights = session ? session->rights : ClusterRights{};
-    nlohmann::json all = nlohmann::json::array();
-    std::vector<std::vector<std::string>> table = {{"CLIENT", "LOGIN", "RIGHTS", "CERTIFICATE"}};
-    for (const ClientRow& row : rows) {
-        const char* login = row.client.uses_gateway ? "password" : "certificate";
-        all.push_back({{"name", row.name()},
-                       {"user", row.user()},
-                       {"login", login},
-                       {"rights", session ? rights_json(rights, row.user()) : nullptr},
-                       {"certificate", row.kept_in}});
-        table.push_back({row.name(), login,
-                         session ? rights_in_list(rights, row.user()) : "unknown", row.kept_in});
+    Inventory inventory{QUORATE_TRY(from_cluster(target->clients("client list")))};
+    std::optional<ClusterRights> rights;
+    if (auto session = open_client_session(*target, "client list")) {
+        rights = session->rights;
+        inventory = QUORATE_TRY(inventory_of(std::move(*session)));
+    } else {
+        inventory.gap = session.error();
+        inventory.holdings = QUORATE_TRY(inventory.clients->holdings({}));
+        inventory.files = known_files(inventory.holdings, {});
     }
-    // Each server knows only the clients that it renews.
-    const bool is_on_server = target->prompt().is_on_server;
-    std::vector<std::string> not_renewed;
-    for (const auto& [user, own] : rights.users) {
-        if (!own.is_client || std::ranges::count(rows, user, &ClientRow::user) > 0) continue;
-        const std::string& name = not_renewed.emplace_back(pki::client_of_user(user));
-        all.push_back({{"name", name},
-                       {"user", user},
-                       {"login", nullptr},
-                       {"rights", rights_json(rights, user)},
-                       {"certificate", nullptr}});
-        table.push_back({name, "-", rights_in_list(rights, user),
-                         is_on_server ? "none on this server" : "not renewed"});
-    }
-    if (!printed(arguments.format, all)) std::cout << render_table(table) << std::flush;
-    if (!session) warn("the rights are unknown: " + text_of(session.error()));
-    if (is_on_server) return {};
-    for (const std::string& name : not_renewed)
-        warn(name + " has an etcd user, but no certificate of this cluster; to issue one, run " +
-             target->command("client add " + name) + "; to delete the user, run " +
-             target->command("client remove " + name));
+    std::vector<std::vector<std::string>> table = {
+        {"CLIENT", "LOGIN", "RIGHTS", "CERTIFICATE", "RENEWED-BY", "ENDS"}};
+    for (const KnownFiles& known : inventory.files)
+        table.push_back({known.copy.name(), login_of(known.copy.files).value_or("-"),
+                         rights ? rights_in_list(*rights, known.copy.files.user) : "unknown",
+                         place_text(known), renewal_text(known), end_text(known)});
+    if (!printed(arguments.format, clients_json(inventory, rights)))
+        std::cout << render_table(table) << std::flush;
+    if (inventory.gap)
+        warn("the rights are unknown, and so are files that are not renewed: " +
+             text_of(*inventory.gap));
+    for (const checkup::Finding& finding : unrenewed_clients(*target, inventory))
+        warn(finding.evidence + "; " + finding.next_step);
     return {};
 }
 
-// Safe to repeat, also after it was killed. Returns a
-// clause about what is left of the client.
-Result<std::string> remove_with_user(Remote& target, const ClientSession& session,
-                                     const std::string& name) {
+// Safe to repeat, also after it was killed.
+Result<Outcome> remove_with_user(Remote& target, const ClientSession& session,
+                                 const std::string& name) {
     ClusterRights rights = session.rights;
-    const auto rows = QUORATE_TRY(session.clients->list());
-    const auto row = row_named(rows, name);
+    const auto row = row_named(QUORATE_TRY(session.clients->list()), name);
     const auto left = row ? row : row_named(QUORATE_TRY(session.clients->unlisted()), name);
     std::vector<std::string> removed = note_users_before(left, rights);
     const std::string user = rights.user_of(name);
-    const bool exists =
-        rights.roles.contains(role_of_client(user)) || (left && left->user() == user);
+    const auto rows = QUORATE_TRY(rows_of_cluster(session));
+    const bool exists = rights.roles.contains(role_of_client(user)) ||
+                        (left && left->user() == user) ||
+                        std::ranges::count(rows, user, &ClientRow::user) > 0;
     if (!exists && !rights.was_removed(name))
         return refused("there is no such client", "client " + name);
     if (!rights.are_in_force) {
@@ -355,23 +463,29 @@ Result<std::string> remove_with_user(Remote& target, const ClientSession& sessio
     if (exists) removed.push_back(user);
     for (const std::string& one : removed)
         QUORATE_TRY(remove_user(session.users, one));
+    const NoteChanges notes = notes_after_removal(name, rights.roles);
+    QUORATE_TRY(write_notes(notes, session.users));
     if (!rights.are_in_force) {
         QUORATE_TRY(turn_authentication_on(session));
         std::cout << "etcd's authentication was turned on" << std::endl;
     }
     const std::string rest = row ? "; " + QUORATE_TRY(session.clients->remove(*row)) : "";
     QUORATE_TRY(end_former_watches(target, session));
-    return rest;
+    // In Kubernetes only the release ends the renewal.
+    const bool ends_renewal = row && target.own_folder();
+    const bool has_changed = !removed.empty() || !notes.are_none() || !rights.are_in_force ||
+                             has_former_watches(rights) || ends_renewal;
+    const std::string subject = "client " + name;
+    if (has_changed) return changed(subject + " can no longer read or write any key" + rest);
+    if (row) std::cout << rest.substr(2) << std::endl;
+    return unchanged(subject + " is removed already");
 }
 
-Result<void> remove_named_client(const ClientArguments& arguments) {
+Result<Outcome> remove_named_client(const ClientArguments& arguments) {
     const auto target = QUORATE_TRY(find_remote(arguments, Needs::agents));
     const auto session =
         QUORATE_TRY(from_cluster(open_session_for_change(*target, "client remove")));
-    const auto rest = QUORATE_TRY(from_cluster(remove_with_user(*target, session, arguments.name)));
-    std::cout << "client " << arguments.name << " can no longer read or write any key" << rest
-              << std::endl;
-    return {};
+    return from_cluster(remove_with_user(*target, session, arguments.name));
 }
 
 }  // namespace
@@ -396,6 +510,8 @@ void add_client(const Verb& program, NewLocator new_locator) {
         "else all, "
         "which in Kubernetes needs --all-keys");
     adding.add_flag("--all-keys", arguments->all_keys, "it may use all keys");
+    adding.add_flag("--read-only", arguments->is_read_only,
+                    "it may read its keys, but not write them; turns authentication on");
     adding.add_option("--password-file", arguments->password_file,
                       "file with the password of its etcd user, for patroni and gateway");
     adding
@@ -406,15 +522,15 @@ void add_client(const Verb& program, NewLocator new_locator) {
     adding.add_option("--group", arguments->group, "group that may read that directory")
         .needs("--to");
     arguments->locator->add_options(adding);
-    adding.runs([arguments] { return add_named_client(*arguments); });
-    const Verb listing = verb.add_verb("list", "lists the clients and their rights");
+    runs_change(adding, [arguments] { return add_named_client(*arguments); });
+    const Verb listing = verb.add_verb("list", "lists the clients, their rights and their files");
     arguments->locator->add_options(listing);
     arguments->add_format(listing);
     listing.runs([arguments] { return list_named_clients(*arguments); });
     const Verb removing = verb.add_verb("remove", "locks a client out; turns authentication on");
     removing.add_option("client", arguments->name, "name of the client").required();
     arguments->locator->add_options(removing);
-    removing.runs([arguments] { return remove_named_client(*arguments); });
+    runs_change(removing, [arguments] { return remove_named_client(*arguments); });
 }
 
 }  // namespace quorate::cli

@@ -15,7 +15,7 @@ struct LockOutArguments : TargetArguments {
     Duration step_timeout = "5m";
 };
 
-Result<void> run_lock_out(const LockOutArguments& arguments) {
+Result<Outcome> run_lock_out(const LockOutArguments& arguments) {
     const auto target = QUORATE_TRY(find_remote(arguments, Needs::files));
     const auto store = QUORATE_TRY(as_input(target->ca_store("lock-out")));
     return lock_out(*target, *store, arguments.servers, arguments.step_timeout);
@@ -40,7 +40,7 @@ void add_lock_out_of_servers(const Verb& program, NewLocator new_locator) {
     verb.add_flag("--secrets", arguments->is_for_secrets,
                   "remove no server: a token or the files of a former server have leaked")
         .excludes({"names"});
-    verb.runs([arguments]() -> Result<void> {
+    runs_change(verb, [arguments]() -> Result<Outcome> {
         if (arguments->servers.empty() && !arguments->is_for_secrets)
             return bad_input(
                 "lock-out: name the servers that are no longer trusted, or add --secrets if no "
@@ -51,8 +51,9 @@ void add_lock_out_of_servers(const Verb& program, NewLocator new_locator) {
 
 void add_lock_out_of_volumes(const Verb& program, NewLocator new_locator) {
     auto arguments = std::make_shared<LockOutArguments>(new_locator);
-    add_lock_out_verb(program, arguments, "replaces all secrets that a stolen volume has")
-        .runs([arguments] { return run_lock_out(*arguments); });
+    runs_change(
+        add_lock_out_verb(program, arguments, "replaces all secrets that a stolen volume has"),
+        [arguments] { return run_lock_out(*arguments); });
 }
 
 }  // namespace quorate::cli
