@@ -10,6 +10,7 @@
 #include "adapters/disk/examine.hpp"
 #include "adapters/revisions/import/archive.hpp"
 #include "tools/cli/replica_names.hpp"
+#include "tools/quorate/clients/renewal.hpp"
 #include "tools/quorate/distributions.hpp"
 #include "tools/quorate/etcd_access.hpp"
 #include "tools/quorate/print/render.hpp"
@@ -107,7 +108,10 @@ Result<void> check_cluster(const CheckArguments& arguments) {
     if (std::ranges::none_of(status.members, [](const auto& one) { return bool(one.agent); }))
         return failure_of(FailureCause::unreachable,
                           "no agent answers; see " + target->command("status"));
-    return print_checkup(arguments, checkup::judge(status));
+    checkup::Checkup result = checkup::judge(status);
+    for (const checkup::Finding& finding : unrenewed_clients(*target))
+        result.findings.push_back(finding);
+    return print_checkup(arguments, result);
 }
 
 // A cluster whose state is unknown counts: none of its pods may run.

@@ -1,7 +1,7 @@
 // quorate status: one line for each replica, and the state of the cluster.
 #include <unistd.h>
 
-#include "tools/quorate/clients/limits.hpp"
+#include "tools/quorate/clients/renewal.hpp"
 #include "tools/quorate/print/terminal.hpp"
 #include "tools/quorate/remote/target.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
@@ -24,8 +24,8 @@ void add_status(const Verb& program, NewLocator new_locator) {
         const auto target = QUORATE_TRY(find_remote(*arguments, Needs::agents));
         QUORATE_TRY(target->print_status(arguments->format));
         if (arguments->format.is_live) return {};
-        for (const std::string& limit : limits_not_in_force(*target))
-            warn(limit);
+        for (const std::string& line : client_warnings(*target))
+            warn(line);
         return {};
     });
 }
