@@ -11,6 +11,7 @@
 #include "adapters/server/peers/other_servers.hpp"
 #include "adapters/server/server.hpp"
 #include "core/consensus/give_up.hpp"
+#include "tools/quorate/clients/renewal.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/places/server.hpp"
 #include "tools/quorate/print/render.hpp"
@@ -122,6 +123,7 @@ Result<void> remove_server(const machine::Layout& layout, const std::string& nam
     const auto server = server_named(*view.state, name);
     if (!server) return no_such_server(*view.state, name);
     ServerRemote target(layout);
+    name_clients_of_server(target, name);
     const auto reply =
         servers::ask_change(layout, consensus::RemoveServer{server->id}, roster_deadline);
     if (const auto* no = reply ? std::get_if<Refused>(&reply->outcome) : nullptr;
@@ -185,6 +187,11 @@ Result<void> leave_cluster(const machine::Layout& layout, Span timeout) {
 Result<void> leave_alone(const machine::Layout& layout, Span timeout) {
     if (auto server = must_be_a_server(layout); !server && !servers::is_marked_as_removed(layout))
         return server;
+    if (const auto own = servers::read_local_server(layout);
+        own && !servers::is_marked_as_removed(layout)) {
+        ServerRemote target(layout);
+        name_clients_of_server(target, own->options.name);
+    }
     QUORATE_TRY(servers::mark_as_removed(layout));
     return await_set_aside(layout, timeout);
 }
