@@ -70,6 +70,18 @@ struct NamedClients : testing::Test {
         return with(settings, "etcdctl get " + key).err.find("permission denied") !=
                std::string::npos;
     }
+    bool changes(Words words) const {
+        words.insert(words.end(), {"--output", "json"});
+        return nlohmann::json::parse(must(words)).at("changed").get<bool>();
+    }
+    // Every change of users or roles raises it. etcd 3.4 has it only as this metric.
+    std::string revision_of_users() const {
+        const Ran ran = as_administrator(
+            "curl --silent --cacert $ETCDCTL_CACERT --cert $ETCDCTL_CERT --key $ETCDCTL_KEY " +
+            cluster.client_url(0) + "/metrics | grep ^etcd_debugging_auth_revision");
+        EXPECT_EQ(ran.status, 0) << ran.err;
+        return ran.out;
+    }
     void lift_limits() const { must({"auth", "disable", "--accept-loss", "authentication"}); }
     // As a program that follows no advice: it speaks JSON with the agents' certificate.
     Ran ask_gateway(int replica) const {
@@ -102,6 +114,74 @@ TEST_F(NamedClients, HaveOnlyTheirOwnKeys) {
 
     cluster.scale(2);
     cluster.await_steady(2);
+}
+
+TEST_F(NamedClients, ThatAreReadOnlyCannotWrite) {
+    cluster.put("/shop/a", "x");
+    const std::string all = must({"client", "add", "audit", "--read-only"});
+    EXPECT_EQ(with(all, "etcdctl get /shop/a --print-value-only").out, "x\n");
+    EXPECT_NE(with(all, "etcdctl put /shop/a y").status, 0);
+
+    const std::string shop = must({"client", "add", "shop", "--prefix", "/shop/"});
+    must({"client", "add", "shop", "--read-only"});
+    must({"client", "add", "shop", "--prefix", "/till/"});
+    EXPECT_EQ(with(shop, "etcdctl get /till/a; etcdctl get /shop/a --print-value-only").out, "x\n");
+    EXPECT_NE(with(shop, "etcdctl del /shop/a").status, 0);
+    EXPECT_NE(with(shop, "etcdctl put /till/a y").status, 0);
+    EXPECT_TRUE(is_denied(shop, "/other"));
+    EXPECT_NE(must({"client", "list"}).find("all keys (read-only)"), std::string::npos);
+}
+
+TEST_F(NamedClients, AreNotChangedByARepeatedCommand) {
+    const std::vector<Words> commands{
+        {"client", "add", "gateway"},
+        {"client", "add", "gateway", "--all-keys", "--password-file", password_file},
+        {"client", "add", "k3s"},
+        {"client", "add", "till", "--to", dir / "till.tar"},
+        {"client", "add", "shop", "--to", dir / "shop", "--group", Patroni::group()},
+        {"auth", "enable"},
+        {"client", "add", "patroni", "--password-file", password_file},
+        {"client", "add", "shop", "--prefix", "/shop/", "--read-only"},
+        {"client", "remove", "till"},
+        {"auth", "disable", "--accept-loss", "authentication"}};
+    for (const Words& command : commands) {
+        SCOPED_TRACE(testing::PrintToString(command));
+        EXPECT_TRUE(changes(command));
+        const std::string before = revision_of_users();
+        EXPECT_FALSE(changes(command));
+        EXPECT_EQ(revision_of_users(), before);
+    }
+    EXPECT_TRUE(must({"client", "add", "k3s"}).starts_with("# Client k3s is unchanged."));
+}
+
+TEST_F(NamedClients, KeepTheirTokenUnlessTheyGetAnotherPassword) {
+    const Words add{"client", "add", "gateway", "--all-keys", "--password-file", password_file};
+    std::ofstream(password_file) << "first\n";
+    must(add);
+    std::ofstream(password_file) << "s3cret\n";
+    const std::string log_in = "PASSWORD=s3cret\n" + must(add);
+    must({"auth", "enable"});
+    const std::string token = with(log_in, "echo $token >&2").err;
+    const auto has_token = [&] {
+        return with(log_in + "token=" + token, R"(etcd_api kv/range --fail \
+            --header "Authorization: $token" --data '{"key":"YQ=="}')")
+                   .status == 0;
+    };
+    must(add);
+    EXPECT_TRUE(has_token());
+    std::ofstream(password_file) << "third\n";
+    EXPECT_TRUE(changes(add));
+    EXPECT_FALSE(has_token());
+}
+
+TEST_F(NamedClients, OfAnArchiveAreCutOffOnlyByName) {
+    must({"client", "add", "till", "--to", dir / "till.tar"});
+    must({"certificates", "rotate", "--ca"});
+    Words finish{"certificates", "rotate", "--ca", "--finish", "--cut-off", "other"};
+    expect_refusal(finish, 5, "--finish --cut-off till");
+    finish.back() = "till";
+    must(finish);
+    EXPECT_NE(cluster.command({"status"}).err.find("--to till.tar"), std::string::npos);
 }
 
 TEST_F(NamedClients, ThatWereRemovedStayOutWhenTheNameIsAddedAgain) {
@@ -296,6 +376,8 @@ TEST_F(NamedClients, BadInputChangesNothing) {
     expect_refusal({"client", "add", "My App"}, 2, "lowercase");
     expect_refusal({"client", "add", "root"}, 2, "administrator");
     expect_refusal({"client", "add", "k3s", "--prefix", "/a"}, 2, "needs all keys");
+    expect_refusal({"client", "add", "k3s", "--read-only"}, 2, "without writing");
+    expect_refusal({"client", "add", "patroni", "--read-only"}, 5, "needs --password-file");
     expect_refusal({"client", "add", "patroni", "--prefix", "/a"}, 5, "needs --password-file");
     expect_refusal({"client", "add", "a", "--password-file", password_file}, 2, "--for gateway");
     expect_refusal({"client", "add", "patroni", "--password-file", free}, 2, "no such file");

@@ -234,7 +234,7 @@ TEST_F(LongKilledRollout, OfACaRotationEndsByItself) {
         ASSERT_EQ(pki::stage_of(ca()), pki::Stage::next_signs);
         ASSERT_NO_FATAL_FAILURE(run_with_kills({"certificates", "rotate", "--ca", "--finish"}));
         const Ran again = cluster().command({"certificates", "rotate", "--ca", "--finish"});
-        ASSERT_TRUE(says(again.err, "no CA rotation is under way")) << again.out << again.err;
+        ASSERT_TRUE(says(again.out, "no CA rotation is under way")) << again.out << again.err;
     }
 }
 

@@ -13,6 +13,9 @@ test('fleet', executable('fleet_test', 'fleet_test.cpp',
 test('history_text', executable('history_text_test', 'history_test.cpp',
   include_directories: root, link_with: quorate_cli, dependencies: [gtest_main, gmock, json]), suite: 'unit')
 
+test('client_files', executable('client_files_test', 'client_files_test.cpp',
+  include_directories: root, link_with: quorate_cli, dependencies: [gtest_main, gmock, json]), suite: 'unit')
+
 test('pages', executable('pages_test', 'pages_test.cpp',
   include_directories: root, link_with: adapters_status, dependencies: gtest_main), suite: 'unit')
 
