@@ -25,6 +25,7 @@ struct Outcome {
     std::string message = {};
     nlohmann::json fields = nlohmann::json::object();  // only in JSON
     bool was_asked_to_change = true;
+    bool is_message_only_in_json = false;  // the verb's own text must end with another line
 
     [[nodiscard]] Outcome with(const std::string& name, nlohmann::json value) const;
 };

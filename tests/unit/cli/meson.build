@@ -19,6 +19,9 @@ test('settings_file', executable('settings_file_test', 'settings_file_test.cpp',
 test('typed_input', executable('typed_input_test', 'typed_input_test.cpp',
   include_directories: root, link_with: quorate_cli, dependencies: [gtest_main, gmock, json, yaml]), suite: 'unit')
 
+test('client_files', executable('client_files_test', 'client_files_test.cpp',
+  include_directories: root, link_with: quorate_cli, dependencies: [gtest_main, gmock, json]), suite: 'unit')
+
 test('pages', executable('pages_test', 'pages_test.cpp',
   include_directories: root, link_with: adapters_status, dependencies: gtest_main), suite: 'unit')
 

@@ -11,6 +11,7 @@
 #include "adapters/server/peers/other_servers.hpp"
 #include "adapters/server/server.hpp"
 #include "core/consensus/give_up.hpp"
+#include "tools/quorate/clients/renewal.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/places/server.hpp"
 #include "tools/quorate/print/render.hpp"
@@ -130,6 +131,7 @@ Result<Outcome> remove_server(const machine::Layout& layout, const std::string& 
     if (view.is_confirmed && view.state->servers.size() > 1)
         note_removed_name(layout, *view.state, name);
     ServerRemote target(layout);
+    name_clients_of_server(target, name);
     const auto reply =
         servers::ask_change(layout, consensus::RemoveServer{server->id}, roster_deadline);
     if (const auto* no = reply ? std::get_if<Refused>(&reply->outcome) : nullptr;
@@ -195,6 +197,10 @@ Result<Outcome> leave_alone(const machine::Layout& layout, Span timeout) {
     const bool is_marked = servers::is_marked_as_removed(layout);
     if (!is_marked) QUORATE_TRY(must_be_a_server(layout));
     const bool had_left = is_marked && !has_server(layout);
+    if (const auto own = servers::read_local_server(layout); own && !is_marked) {
+        ServerRemote target(layout);
+        name_clients_of_server(target, own->options.name);
+    }
     QUORATE_TRY(servers::mark_as_removed(layout));
     QUORATE_TRY(await_set_aside(layout, timeout));
     return Outcome{!had_left};

@@ -3,7 +3,7 @@
 
 #include <iostream>
 
-#include "tools/quorate/clients/limits.hpp"
+#include "tools/quorate/clients/renewal.hpp"
 #include "tools/quorate/print/status_text.hpp"
 #include "tools/quorate/print/terminal.hpp"
 #include "tools/quorate/remote/await.hpp"
@@ -46,8 +46,8 @@ Result<void> print_whole_status(const StatusArguments& arguments) {
     const auto target = QUORATE_TRY(find_remote(arguments, Needs::agents));
     QUORATE_TRY(target->print_status(arguments.format));
     if (arguments.format.is_live) return {};
-    for (const std::string& limit : limits_not_in_force(*target))
-        warn(limit);
+    for (const std::string& line : client_warnings(*target))
+        warn(line);
     return {};
 }
 
