@@ -10,6 +10,7 @@
 #include "core/lifecycles/downgrade.hpp"
 #include "core/lifecycles/features.hpp"
 #include "core/lifecycles/lease.hpp"
+#include "core/lifecycles/maintenance.hpp"
 #include "core/lifecycles/member.hpp"
 #include "core/lifecycles/membership_change.hpp"
 #include "core/lifecycles/migration.hpp"
@@ -162,6 +163,20 @@ struct Seen {
     }
     std::string operator()(const SyncsTimed& seen) const {
         return "a sync of etcd's disk takes " + std::to_string(seen.median.us / 1000) + " ms";
+    }
+    std::string operator()(const RepairsSet& seen) const {
+        return seen.asks_first ? "repairs now wait for an approval" : "repairs are now automatic";
+    }
+    std::string operator()(const RepairApproved& seen) const {
+        return seen.replica == no_replica
+                   ? "a person approves the removal of member " + hex(seen.member)
+                   : "a person approves the repair of replica " + ordinal_text(seen.replica);
+    }
+    std::string operator()(const MaintenanceRequested& seen) const {
+        const std::string of = "maintenance of replica " + ordinal_text(seen.replica);
+        if (seen.lasts == Span{}) return "a person asks to end the " + of;
+        return "a person asks for a " + of + ", for " +
+               std::to_string(seen.lasts.us / seconds(1).us) + " s";
     }
     std::string operator()(const CommandEnded& seen) const {
         return "command #" + std::to_string(seen.id.value) + " " + text_of(seen.outcome) +
@@ -379,6 +394,8 @@ std::string phase_name(Machine machine, std::uint8_t phase) {
             return name(DowngradePhase{});
         case Machine::features:
             return name(FeaturesPhase{});
+        case Machine::maintenance:
+            return name(MaintenancePhase{});
     }
     return {};
 }
@@ -449,7 +466,8 @@ std::vector<LifecycleRules> all_rules() {
             {Machine::retention, retention_rules()},
             {Machine::tuning, tuning_rules()},
             {Machine::downgrade, downgrade_rules()},
-            {Machine::features, features_rules()}};
+            {Machine::features, features_rules()},
+            {Machine::maintenance, maintenance_rules()}};
 }
 
 }  // namespace quorate

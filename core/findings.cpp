@@ -12,9 +12,11 @@
 #include "core/rules/damage.hpp"
 #include "core/rules/found_etcd.hpp"
 #include "core/rules/intent.hpp"
+#include "core/rules/maintenance.hpp"
 #include "core/rules/operations.hpp"
 #include "core/rules/quorum.hpp"
 #include "core/rules/readiness.hpp"
+#include "core/rules/repairs.hpp"
 #include "core/rules/space.hpp"
 
 namespace quorate {
@@ -341,8 +343,9 @@ std::optional<Finding> of_member(const State& state, MemberId id, const MemberSt
             facts, "its member is not serving, as seen from " + named({facts.settings.self})),
         keeps_its_vote(state, member)
             ? "keeps the member, since its removal would make the cluster no safer"
-            : "replaces the member after " +
-                  to_string(silence_limit(facts, replica).us / 1'000'000) + " s of downtime",
+            : std::string(facts.settings.policy.asks_first ? "asks to replace" : "replaces") +
+                  " the member after " + to_string(silence_limit(facts, replica).us / 1'000'000) +
+                  " s of downtime",
         {"wait, or look for the cause in etcd's log", log_of(replica)}};
 }
 
@@ -460,6 +463,54 @@ std::optional<Finding> of_cluster(const State& state) {
                     : "adds the replica as a learner and promotes it");
 }
 
+Finding of_waiting(const WaitingRepair& repair) {
+    const RepairApproved& approval = repair.approval;
+    const bool is_stranger = approval.replica == no_replica;
+    return {.topic = Topic::parked,
+            .replica = is_stranger ? std::nullopt : std::optional(approval.replica),
+            .since = repair.since,
+            .what = (is_stranger ? "member " + hex(approval.member) : "it") + " " +
+                    cause_in_words(repair),
+            .doing = "would " + steps_in_words(repair) + ", and waits for an approval",
+            .next_step = {"to allow the repair, run",
+                          StepAction{.kind = ActionKind::run_verb,
+                                     .arguments = {"repair", "apply", "--approve", repair.id}}},
+            .holds_repair = true};
+}
+
+std::optional<Finding> of_maintenance(const State& state) {
+    const Facts& facts = state.facts;
+    const Maintenance* maintenance = running_maintenance(state);
+    if (maintenance == nullptr || !some_member_serves(facts)) return std::nullopt;
+    const Ordinal replica = maintenance->replica;
+    if (serves(facts, replica)) return std::nullopt;
+    return Finding{.topic = Topic::work,
+                   .replica = replica,
+                   .since = quiet_since(facts, replica),
+                   .what = "it is in maintenance, and its member does not serve",
+                   .doing = "holds its repairs back until the maintenance ends",
+                   .next_step = {"when the work is done, run",
+                                 StepAction{.kind = ActionKind::run_verb,
+                                            .arguments = {"maintenance", "end"}}},
+                   .holds_repair = true};
+}
+
+// Of the findings that hold the repair of a replica, the first stays. Causes stay beside it.
+std::vector<Finding> without_promises_of_held_repairs(const std::vector<Finding>& findings) {
+    std::vector<Finding> kept;
+    for (const Finding& one : findings) {
+        const auto holder = std::ranges::find_if(findings, [&](const Finding& other) {
+            return other.holds_repair && other.replica == one.replica;
+        });
+        const bool is_held = one.replica && holder != findings.end() && &*holder != &one;
+        const bool is_replaced =
+            one.holds_repair || one.topic == Topic::work || one.topic == Topic::member ||
+            (is_held && holder->topic == Topic::work && one.topic == Topic::agent);
+        if (!is_held || !is_replaced) kept.push_back(one);
+    }
+    return kept;
+}
+
 bool is_about_quorum(const Finding& one) {
     return one.topic == Topic::outage || one.topic == Topic::quorum;
 }
@@ -564,8 +615,13 @@ Diagnosis diagnose(const State& state) {
         add(of_space(state));
         return diagnosis;
     }
+    const std::vector<WaitingRepair> repairs = waiting_repairs(state);
+    for (const WaitingRepair& repair : repairs)
+        add(of_waiting(repair));
+    add(of_maintenance(state));
     if (!is_parked) add(of_own_replica(state));
-    add(of_damage(facts));
+    if (std::ranges::count(repairs, RepairCause::damaged_files, &WaitingRepair::cause) == 0)
+        add(of_damage(facts));
     add(of_cluster(state));
     add(of_adoption(facts));
     add(of_alarm(state));
@@ -579,7 +635,7 @@ Diagnosis diagnose(const State& state) {
 }
 
 std::vector<Finding> findings_of(const Diagnosis& own) {
-    std::vector<Finding> findings = own.findings;
+    std::vector<Finding> findings = without_promises_of_held_repairs(own.findings);
     if (auto volumes = own.volumes) {
         discount(*volumes, own);
         for (Finding& one : findings)
@@ -596,7 +652,8 @@ std::vector<Finding> findings_of(const std::vector<Diagnosis>& all,
     const auto add = [&](const Finding& one) {
         if (std::none_of(findings.begin(), findings.end(), [&](const Finding& known) {
                 return known.replica == one.replica &&
-                       (known.what == one.what || (one.replica && one.topic <= Topic::replica));
+                       (known.what == one.what ||
+                        (one.replica && one.topic <= Topic::replica && !one.holds_repair));
             }))
             findings.push_back(one);
     };
@@ -636,7 +693,7 @@ std::vector<Finding> findings_of(const std::vector<Diagnosis>& all,
         if (auto one = of_quorum(all, answering);
             one && (offers_backup(*one) || std::ranges::none_of(findings, offers_backup)))
             findings.push_back(with_lossless_steps_first(std::move(*one), findings));
-    return by_topic(std::move(findings));
+    return by_topic(without_promises_of_held_repairs(findings));
 }
 
 }  // namespace quorate

@@ -41,6 +41,8 @@ struct Finding {
     bool serves_clients = false;
     // The NOSPACE alarm stands, and the agents are freeing space.
     bool frees_space = false;
+    // It says why the replica's repair is held back, and replaces the findings that promise one.
+    bool holds_repair = false;
     bool operator==(const Finding&) const = default;
 };
 

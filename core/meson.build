@@ -24,6 +24,7 @@ core_rules = static_library('core_rules',
   'rules/pod_adoption.cpp', 'rules/kubeadm_node.cpp', 'rules/membership_repair.cpp', 'rules/former_data.cpp',
   'rules/backup/kube_keys.cpp',
   'rules/approval.cpp', 'rules/admission.cpp', 'rules/backup/local_backup.cpp', 'rules/damage.cpp',
+  'rules/maintenance.cpp', 'rules/repairs.cpp',
   include_directories: root, link_with: core_facts,
   override_options: in_eights, dependencies: pure)
 core_claims = static_library('core_claims', 'rules/claims.cpp', 'rules/placement.cpp',
@@ -47,6 +48,7 @@ core_lifecycles = static_library('core_lifecycles',
   'lifecycles/tuning.cpp',
   'lifecycles/downgrade.cpp',
   'lifecycles/features.cpp',
+  'lifecycles/maintenance.cpp',
   include_directories: root, link_with: core_rules, dependencies: [lifecycle, boost])
 core = static_library('core', 'step.cpp', 'explain.cpp', 'invariants.cpp', 'parked.cpp', 'findings.cpp',
   include_directories: root, link_with: core_lifecycles, dependencies: pure)

@@ -7,6 +7,7 @@
 #include "core/rules/content.hpp"
 #include "core/rules/readiness.hpp"
 #include "core/rules/record_edits.hpp"
+#include "core/rules/volume_table.hpp"
 
 namespace quorate {
 namespace {
@@ -38,7 +39,8 @@ std::vector<Parked> parked_causes(const State& state) {
                                 .value_or(Closure{state.alarm.reason, state.alarm.next_step});
         causes.push_back({ParkedBy::content, std::nullopt, why.reason, why.next_step});
     }
-    if (state.replica.phase == ReplicaPhase::parked)
+    // A repair that is held back has a finding of its own, and ends without a step of this kind.
+    if (state.replica.phase == ReplicaPhase::parked && !own_data_is_held(state))
         causes.push_back({ParkedBy::replica, self, state.replica.reason, state.replica.next_step});
     // When the replica itself can start again, the quorum may be back, so its cause comes first.
     if (state.cluster.phase == ClusterPhase::parked) {

@@ -13,6 +13,7 @@
 #include "core/lifecycles/downgrade.hpp"
 #include "core/lifecycles/features.hpp"
 #include "core/lifecycles/lease.hpp"
+#include "core/lifecycles/maintenance.hpp"
 #include "core/lifecycles/member.hpp"
 #include "core/lifecycles/membership_change.hpp"
 #include "core/lifecycles/process.hpp"
@@ -114,6 +115,7 @@ class Stepping {
         moved |= apply(Machine::downgrade, state_.downgrade, turn_downgrade(state_));
         moved |= apply(Machine::tuning, state_.tuning, turn_tuning(state_), self);
         moved |= apply(Machine::features, state_.features, turn_features(state_));
+        moved |= apply(Machine::maintenance, state_.maintenance, turn_maintenance(state_));
         return moved;
     }
 

@@ -130,6 +130,9 @@ std::string request_in(const State& before, const Event& event) {
         return "a person asked for: " + asked->operation.title;
     if (std::holds_alternative<CancelRequested>(event.observation))
         return "a person asked to cancel the operation";
+    if (std::holds_alternative<RepairApproved>(event.observation) ||
+        std::holds_alternative<MaintenanceRequested>(event.observation))
+        return explain(event.observation);
     return {};
 }
 

@@ -40,6 +40,9 @@ void begin_life(State& state, const AgentStarted& started) {
     fresh.facts.space.live_sizes = std::move(state.facts.space.live_sizes);
     fresh.facts.space.defragments_at_start = state.restart.defragments && !started.running;
     fresh.facts.space.was_defragmented = state.restart.defragments;
+    // An approved repair may begin with a planned restart of this agent (Y24).
+    if (state.restart.phase == RestartPhase::ending)
+        fresh.facts.repairs.approvals = std::move(state.facts.repairs.approvals);
     fresh.facts.found_etcd = started.running;
     fresh.facts.etcd_running = started.running.has_value();
     fresh.facts.etcd_pid = started.running ? started.running->pid : 0;
@@ -70,12 +73,18 @@ void note_commit(Facts& facts, const MemberStatus& status) {
     seen.index = std::max(seen.index, status.index);
 }
 
+void forget_approval(Facts& facts, Ordinal replica) {
+    std::erase_if(facts.repairs.approvals,
+                  [&](const RepairApproval& one) { return one.of.replica == replica; });
+}
+
 void fold_probe(State& state, const ReplicaProbed& seen) {
     ProbeFact& probe = state.facts.probes[seen.ordinal];
     const bool first = probe.at == Instant{};
     const bool was_healthy = !first && healthy(probe.status);
     const bool is_healthy = healthy(seen.status);
     if (is_healthy && !was_healthy) probe.healthy_since = state.now;
+    if (is_healthy && !was_healthy) forget_approval(state.facts, seen.ordinal);
     // A replica that could not be asked may have served all the while, so its silence begins now.
     const bool was_asked = !probe.status.unresolved;
     if (!is_healthy && (was_healthy || first || !was_asked)) probe.quiet_since = state.now;
@@ -104,12 +113,14 @@ struct Progress {
     std::optional<Ordinal> turn;
     bool holds_etcd = false;
     Epoch epoch;
+    std::optional<Maintenance> maintenance;
 };
 Progress progress_of(const Facts& facts) {
     Progress progress;
     if (!facts.record) return progress;
     progress.turn = facts.record->turn;
     progress.epoch = facts.record->epoch;
+    progress.maintenance = facts.record->maintenance;
     progress.holds_etcd = restore_holds_etcd(facts);
     if (const auto& operation = facts.record->operation) {
         progress.operation = operation->id;
@@ -155,6 +166,7 @@ void note_progress(State& state, const Progress& before) {
         facts.list_current = false;
     }
     if (now.turn != before.turn) facts.operations.turn_seen_at = state.now;
+    if (now.maintenance != before.maintenance) facts.repairs.maintenance_seen_at = state.now;
     if (now.operation == before.operation && now.stage == before.stage) return;
     facts.operations.stage_seen_at = state.now;
     facts.operations.failure.clear();
@@ -330,6 +342,8 @@ struct Fold {
         state.facts.stop_is_deferred = defers;
         state.facts.stop_requested = !defers;
         state.facts.desired_unread = seen.desired_unread;
+        if (defers && seen.waits_at_most != Span{} && !state.facts.stop_limit)
+            state.facts.stop_limit = {state.now, seen.waits_at_most};
     }
     void operator()(const RecoveryApproved& seen) const { state.facts.approved_token = seen.token; }
     void operator()(const OperationRequested& seen) const {
@@ -351,6 +365,17 @@ struct Fold {
     }
     void operator()(const FormerDataSeen& seen) const { state.facts.former_data = seen.folders; }
     void operator()(const SyncsTimed& seen) const { state.facts.syncs = seen; }
+    void operator()(const RepairsSet& seen) const {
+        state.facts.settings.policy.asks_first = seen.asks_first;
+    }
+    void operator()(const RepairApproved& seen) const {
+        forget_approval(state.facts, seen.replica);
+        state.facts.repairs.approvals.push_back({seen, state.now});
+    }
+    void operator()(const MaintenanceRequested& seen) const {
+        state.facts.repairs.request = seen;
+        state.facts.repairs.requested_at = state.now;
+    }
     void operator()(const CommandEnded& seen) const { fold_outcome(state, seen); }
     void operator()(const PeerReported& seen) const { fold_report(state, seen); }
     void operator()(const UnknownObservation& seen) const {

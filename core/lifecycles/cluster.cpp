@@ -145,6 +145,7 @@ std::optional<Rebuild> approved_rebuild(const State& state) {
     const bool free = rebuild_is_free(*plan, *facts.desired) && !is_copy(facts) &&
                       best.ordinal == facts.settings.self && facts.disk &&
                       facts.disk->last >= best.position && !sole_voter_is_starting(state);
+    if (!by_token && facts.settings.policy.asks_first) return std::nullopt;
     if ((!by_token && !free) || replica_beyond(facts, best)) return std::nullopt;
     if (backup_is_awaited(facts)) return std::nullopt;  // the bump must lead past it
     if (!by_token && loss_by_backup(facts) != RebuildLoss::none) return std::nullopt;

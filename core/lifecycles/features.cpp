@@ -19,6 +19,10 @@ struct ReportedLevel {
     std::vector<Ordinal> silent;  // the replicas that have not reported in that time
 };
 
+FeatureLevel level_to_write(const ClusterRecord& record, FeatureLevel of_builds) {
+    return of_builds == level_of_repairs && !record.maintenance ? FeatureLevel{} : of_builds;
+}
+
 ReportedLevel level_reported_since(const Facts& facts, Instant since) {
     ReportedLevel reported{facts.settings.feature_level, {}};
     for (const Ordinal replica : ordinals_of_interest(facts)) {
@@ -29,6 +33,7 @@ ReportedLevel level_reported_since(const Facts& facts, Instant since) {
         else
             reported.lowest = std::min(reported.lowest, peer->report.feature_level);
     }
+    reported.lowest = level_to_write(*facts.record, reported.lowest);
     return reported;
 }
 
@@ -49,8 +54,8 @@ bool allows_more(const State& state, const ReportedLevel& reported) {
 bool no_level_is_in_play(const State& state) {
     const Facts& facts = state.facts;
     return !facts.record || !facts.desired || facts.record->stage != RecordStage::formed ||
-           std::max({facts.settings.feature_level, level_in_record(state), state.features.seen}) ==
-               FeatureLevel{};
+           std::max({level_to_write(*facts.record, facts.settings.feature_level),
+                     level_in_record(state), state.features.seen}) == FeatureLevel{};
 }
 bool level_has_changed(const State& state) { return level_in_record(state) != state.features.seen; }
 bool level_cannot_be_written(const State& state) {
@@ -107,7 +112,7 @@ constexpr Rule<FeaturesState> rules[] = {
     {wait, watching, no_level_is_in_play},
     {Z21,  watching, level_has_changed,       note_level,     watching, "the cluster has another feature level"},
     {wait, watching, level_cannot_be_written},
-    {Z22,  watching, record_uses_too_much,    lower_level,    watching, "a replica runs an older build of Quorate; limits the cluster to that build's feature level"},
+    {Z22,  watching, record_uses_too_much,    lower_level,    watching, "a replica runs an older build of Quorate, or no feature needs the level; lowers the cluster's feature level"},
     {Z23,  watching, all_builds_have_more,    raise_level,    watching, "every replica runs a newer build of Quorate; raises the cluster's feature level"},
     {Z24,  watching, older_reports_disagree,  ask_for_levels, watching, "the reports of the replicas are older than the feature level, and do not match it; asks for new reports"},
 };

@@ -71,7 +71,7 @@ void stop_etcd(const State& state, Turn<ProcessState>& turn) {
     turn.next.retry_at = state.now + grace * 2;
     const bool is_planned = state.restart.phase == RestartPhase::ending;
     turn.commands.emplace_back(
-        StopEtcd{grace, is_planned ? successor_of_own_member(state.facts) : MemberId{}});
+        StopEtcd{grace, is_planned ? successor_of_own_member(state) : MemberId{}});
 }
 void wait_longer(const State& state, Turn<ProcessState>& turn) {
     const Policy& policy = state.facts.settings.policy;

@@ -16,6 +16,7 @@
 #include "core/rules/looking.hpp"
 #include "core/rules/operations.hpp"
 #include "core/rules/record_edits.hpp"
+#include "core/rules/repairs.hpp"
 #include "core/rules/volume_table.hpp"
 
 namespace quorate {
@@ -211,6 +212,10 @@ bool etcd_keeps_exiting(const State& state) {
 bool failing_data_may_be_moved(const State& state) {
     return etcd_keeps_exiting(state) && others_serve(state);
 }
+bool bad_data_is_held(const State& state) {
+    return (refused_data_may_be_moved(state) || failing_data_may_be_moved(state)) &&
+           hold_on_own_data(state) != RepairHold::none;
+}
 bool record_is_to_be_put_back(const State& state) {
     return older_record_stays(state) && !in_flight<WriteRecord>(state) && retry_is_due(state);
 }
@@ -340,6 +345,11 @@ void condemn_by_exits(const State& state, ReplicaTurn& turn) {
     condemn_as(state, turn, "etcd-keeps-exiting");
     turn.detail = state.facts.last_exit->last_line.substr(0, limits::detail_max);
 }
+void condemn_in_place(const State& state, ReplicaTurn& turn) {
+    start_over(state, turn);
+    turn.next.exits_seen = state.facts.exits;
+    turn.next.condemned = true;
+}
 void set_aside(const View& view, ReplicaTurn& turn) {
     turn.next.reason = view.volume.reason;
     ask_to_set_aside(view.state, turn);
@@ -463,6 +473,7 @@ constexpr Rule<ReplicaState, View> rules[] = {
     {J05,  claiming,           newer_record_refutes_volume,   start_over,          examining,          "a newer record shows that this volume is out of date, or that its admission may be; cancels the etcd start"},
     {R36,  claiming,           start_is_pointless,            start_over,          examining,          "the agent is stopping; cancels the etcd start"},
 
+    {J08,  serving,            bad_data_is_held,              condemn_in_place,    examining,          "etcd cannot run on its data, but the repair is held back; leaves the data in place"},
     {R11,  serving,            refused_data_may_be_moved,     condemn,             setting_aside,      "etcd rejects its own data; sets the data aside"},
     {wait, serving,            etcd_refused_its_data},
     {J06,  serving,            failing_data_may_be_moved,     condemn_by_exits,    setting_aside,      "etcd exits in the same way at every start while the other members serve, so its data is damaged; sets the data aside"},

@@ -12,6 +12,7 @@
 #include "core/rules/intent.hpp"
 #include "core/rules/operations.hpp"
 #include "core/rules/record_edits.hpp"
+#include "core/rules/repairs.hpp"
 #include "core/rules/space.hpp"
 
 namespace quorate {
@@ -35,10 +36,13 @@ bool reattachment_is_pending(const State& state) {
     return reattachment_of(state) != Reattachment::none && state.facts.halted_because.empty();
 }
 bool agent_is_stopping(const State& state) { return state.facts.stop_requested; }
+bool damage_is_to_be_repaired(const State& state) {
+    return damage_needs_a_restart(state) && hold_on_own_data(state) == RepairHold::none;
+}
 bool stop_is_unwanted(const State& state) {
     return agent_is_stopping(state) ||
            !(stop_is_deferred(state) || generation_is_unwanted(state) ||
-             damage_needs_a_restart(state) || defragmentation_is_due(state));
+             damage_is_to_be_repaired(state) || defragmentation_is_due(state));
 }
 bool own_learner_answers(const State& state) {
     const ProbeFact* own = state.facts.probes.find(state.facts.settings.self);
@@ -156,6 +160,19 @@ bool own_member_is_down(const State& state) {
                                            stage_is(facts, OperationStage::reverting));
 }
 
+// Replicas that were asked together restart one after another, so each that returns renews the
+// time.
+bool stop_has_waited_too_long(const State& state) {
+    const Facts& facts = state.facts;
+    if (!stop_is_deferred(state) || !facts.stop_limit) return false;
+    const auto& [asked_at, limit] = *facts.stop_limit;
+    Instant renewed_at = asked_at;
+    for (const auto& [replica, probe] : facts.probes)
+        if (replica != facts.settings.self) renewed_at = std::max(renewed_at, probe.healthy_since);
+    const std::int64_t others = std::max<std::int64_t>(facts.desired->size(), 2) - 1;
+    return state.now >= std::min(renewed_at + limit, asked_at + limit * others);
+}
+
 // Followers go first, the highest ordinal first, and the leader goes last. A replica that has yet
 // to go back from a former rollout need not wait for its place.
 bool is_next_of_rollout(const State& state) {
@@ -254,7 +271,7 @@ void go_on(const State&, RestartTurn&) {}
 void plan_defragmentation(const State&, RestartTurn& turn) { turn.next.defragments = true; }
 void hand_over(const State& state, RestartTurn& turn) {
     turn.next.handed_over_at = state.now;
-    turn.commands.emplace_back(HandOver{successor_of_own_member(state.facts)});
+    turn.commands.emplace_back(HandOver{successor_of_own_member(state)});
 }
 void take_turn(const State& state, RestartTurn& turn) {
     ClusterRecord record = *state.facts.record;
@@ -290,7 +307,7 @@ constexpr Rule<RestartState> rules[] = {
            "the new configuration does not work here yet; takes the turn, which limits its trial"},
     {Y04,  idle,     turn_is_abandoned,          end_turn,  idle,
            "the replica with the turn did not come back; frees the turn"},
-    {Y24,  idle,     damage_needs_a_restart,     note_time, waiting,
+    {Y24,  idle,     damage_is_to_be_repaired,   note_time, waiting,
            "etcd could not start again from its files; waits for its turn to stop, so that the data is replaced"},
     {Y19,  idle,     defragmentation_is_due,     note_time, waiting,
            "much of this member's database file is unused; waits for its turn to defragment it"},
@@ -301,6 +318,8 @@ constexpr Rule<RestartState> rules[] = {
            "the replica is not desired, or no turn can be given; the agent stops"},
     {Y07,  waiting,  own_member_is_down,         go_on,     ending,
            "this member does not serve, so its restart costs nothing; the agent stops"},
+    {Y25,  waiting,  stop_has_waited_too_long,   go_on,     ending,
+           "the stop has waited for as long as it may; the agent stops, even if the quorum needs this member"},
     {Y08,  waiting,  turn_cannot_be_recorded,    go_on,     ending,
            "the record cannot be written, but the quorum can spare this member; the agent stops"},
     {Y09,  waiting,  turn_is_still_own,          go_on,     checking,
@@ -319,6 +338,8 @@ constexpr Rule<RestartState> rules[] = {
            "the planned restart is no longer needed"},
     {Y14,  checking, replica_is_not_coming_back, go_on,     ending,
            "the replica is not desired, or no turn can be given; the agent stops"},
+    {Y26,  checking, stop_has_waited_too_long,   go_on,     ending,
+           "the stop has waited for as long as it may; the agent stops, even if the quorum needs this member"},
     {Y15,  checking, lacks_turn,                 go_on,     waiting,
            "this replica did not get the turn"},
     {Y16,  checking, stop_is_ruled_out,          go_on,     waiting,

@@ -56,7 +56,7 @@ bool leaders_storage_fails(const State& state) {
     const auto& since = facts.storage_fails_since;
     return since && state.tuning.handed_over_at < *since &&
            leader_of(facts) == facts.settings.self &&
-           successor_of_own_member(facts) != MemberId{} && !facts.desired->is_paused() &&
+           successor_of_own_member(state) != MemberId{} && !facts.desired->is_paused() &&
            facts.halted_because.empty() && !is_adopting(facts.record) &&
            !content_is_doubted(facts) && !in_flight<HandOver>(state);
 }
@@ -97,7 +97,7 @@ void hand_over(const State& state, Turn<TuningState>& turn) {
 void step_down(const State& state, Turn<TuningState>& turn) {
     turn.next.handed_over_at = state.now;
     turn.detail = state.facts.health_problem;
-    turn.commands.emplace_back(HandOver{successor_of_own_member(state.facts)});
+    turn.commands.emplace_back(HandOver{successor_of_own_member(state)});
 }
 void prepare(const State& state, Turn<TuningState>& turn) {
     const OperationId id{mix(state.facts.entropy, state.seq.value) | 1};

@@ -6,6 +6,7 @@
 #include "core/facts/evidence.hpp"
 #include "core/lifecycles/table.hpp"
 #include "core/rules/found_etcd.hpp"
+#include "core/rules/maintenance.hpp"
 #include "core/rules/membership_repair.hpp"
 #include "core/rules/record_edits.hpp"
 
@@ -99,7 +100,9 @@ void stamp(const State& state, Turn<VolumeState>& turn) {
         if (last && last->lineage == identity.lineage && last->ordinal == identity.ordinal)
             identity.former = nonces_so_far(*last);
     }
-    if (facts.settings.policy.record_copies) identity.record = facts.record;
+    // The copy outlasts a maintenance, and an older build could not read it.
+    if (facts.settings.policy.record_copies && facts.record)
+        identity.record = without_maintenance(*facts.record);
     ask(state, turn, StampVolume{identity});
 }
 void stamp_next(const State& state, Turn<VolumeState>& turn) {

@@ -14,7 +14,11 @@ namespace quorate {
 using FeatureLevel = Strong<struct FeatureLevelTag, std::uint32_t>;
 
 // Raise this level with each change that an older agent or server would misread or ignore.
-inline constexpr FeatureLevel feature_level_of_build{0};
+inline constexpr FeatureLevel feature_level_of_build{1};
+
+// Agents of this level obey `repairs=ask` and a maintenance. Commit 1df5d050 cannot read a record
+// that has any level, so the record has this level only during a maintenance.
+inline constexpr FeatureLevel level_of_repairs{1};
 
 // The fields of a struct that a newer build has written, as protobuf. core/wire writes them back
 // unchanged, and nothing else reads them.

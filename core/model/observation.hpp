@@ -78,6 +78,9 @@ struct StopRequested {
     // The replica will be started again and has a long grace period, as a pod in a rollout has. So
     // its etcd serves until the quorum can spare it. A later request without this ends the wait.
     bool may_wait = false;
+    // With `may_wait`, where no grace period ends the wait: how long the agent waits for each
+    // replica that is away. 0: it waits until it is killed.
+    Span waits_at_most = {};
     bool operator==(const StopRequested&) const = default;
 };
 struct RecoveryApproved {
@@ -177,7 +180,8 @@ struct PeerReported {
 using Observation = std::variant<AgentStarted, DesiredSeen, RecordSeen, ReplicaProbed, MembersSeen,
                                  EtcdExited, LeaseLost, TimerFired, StopRequested, RecoveryApproved,
                                  CommandEnded, UnknownObservation, PeerReported, OperationRequested,
-                                 CancelRequested, HealthChecked, FormerDataSeen, SyncsTimed>;
+                                 CancelRequested, HealthChecked, FormerDataSeen, SyncsTimed,
+                                 RepairsSet, RepairApproved, MaintenanceRequested>;
 
 struct Event {
     EventSeq seq;

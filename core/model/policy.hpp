@@ -46,6 +46,7 @@ struct Policy {
     // What a member is given a second for when it sends, copies or reads its whole database. Limits
     // of time grow by that (core/facts/sizes.hpp); 0: they do not.
     Bytes slowest_rate = {20 << 20};
+    bool asks_first = false;  // a repair waits for a person's approval (core/rules/repairs.hpp)
     bool operator==(const Policy&) const = default;
 };
 

@@ -11,6 +11,7 @@
 #include "core/base/ids.hpp"
 #include "core/base/small_map.hpp"
 #include "core/model/operation.hpp"
+#include "core/model/repairs.hpp"
 
 namespace quorate {
 
@@ -104,6 +105,7 @@ struct ClusterRecord {
     UnknownFields unknown = {};
     // Agents use only the features up to this level (core/lifecycles/features.cpp).
     FeatureLevel feature_level = {};
+    std::optional<Maintenance> maintenance = {};
     bool operator==(const ClusterRecord&) const = default;
 };
 

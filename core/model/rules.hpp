@@ -82,6 +82,8 @@ enum class RuleId : std::uint16_t {
     Z01 = 2301, Z02, Z03, Z04, Z05, Z06, Z07, Z08, Z09, Z10, Z11, Z12,
     // features: the cluster uses what every build has (core/lifecycles/features.cpp)
     Z21 = 2321, Z22, Z23, Z24, Z25, Z26, Z27, Z28,
+    // maintenance: a replica is left alone for a time (core/lifecycles/maintenance.cpp)
+    Z31 = 2331, Z32, Z33, Z34, Z35, Z36, Z37, Z38, Z39, Z40, Z41, Z42,
 };
 // clang-format on
 
@@ -105,6 +107,7 @@ enum class Machine : std::uint8_t {
     tuning,
     downgrade,
     features,
+    maintenance,
 };
 
 enum class Verdict : std::uint8_t {

@@ -175,6 +175,13 @@ struct OwnHistory {
     bool operator==(const OwnHistory&) const = default;
 };
 
+// The limit of a stop that waits for the quorum (StopRequested::waits_at_most).
+struct StopLimit {
+    Instant asked_at;
+    Span waits_at_most;
+    bool operator==(const StopLimit&) const = default;
+};
+
 // The agent's knowledge, folded from its events. An instant beside a fact says how old it is.
 struct Facts {
     Settings settings;
@@ -253,6 +260,8 @@ struct Facts {
     std::optional<PrepareGeneration> prepared_generation;  // the last one that was done
     std::optional<Instant> storage_fails_since;            // HealthChecked::storage_fails
     std::string damage;                                    // HealthChecked::damage
+    RepairFacts repairs;
+    std::optional<StopLimit> stop_limit;
     bool operator==(const Facts&) const = default;
 };
 
@@ -496,6 +505,17 @@ struct FeaturesState {
     bool operator==(const FeaturesState&) const = default;
 };
 
+// How a person's request gets into the record. The maintenance itself is in the record.
+enum class MaintenancePhase : std::uint8_t { idle, recording };
+struct MaintenanceState {
+    MaintenancePhase phase = MaintenancePhase::idle;
+    Instant request_at;   // RepairFacts::requested_at of the last request that was taken up
+    std::string refusal;  // of that request; empty: it was not refused
+    Instant retry_at;
+    Instant handed_over_at;  // the last attempt
+    bool operator==(const MaintenanceState&) const = default;
+};
+
 struct State {
     EventSeq seq;  // of the last event
     Now now;       // when that event happened
@@ -523,6 +543,7 @@ struct State {
     TuningState tuning;
     DowngradeState downgrade;
     FeaturesState features;
+    MaintenanceState maintenance;
     bool operator==(const State&) const = default;
 };
 

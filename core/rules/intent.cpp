@@ -10,6 +10,7 @@
 #include "core/rules/identity.hpp"
 #include "core/rules/quorum.hpp"
 #include "core/rules/record_edits.hpp"
+#include "core/rules/repairs.hpp"
 #include "core/rules/revision_jump.hpp"
 #include "core/rules/space.hpp"
 
@@ -58,7 +59,20 @@ bool asks_anew(const Facts& facts, const PlannedMember& member) {
     return entry != nullptr && entry->claim == VolumeClaim::wants_admission;
 }
 
-PlannedMember planned(const State& state, const ListedMember& listed) {
+RepairHold hold_on(const State& state, const ListedMember& listed) {
+    const auto ordinal = ordinal_of(state.facts, listed);
+    if (listed.learner && ordinal) return RepairHold::none;
+    return hold_on_member(state, ordinal.value_or(no_replica), listed.id);
+}
+bool removal_is_held(const State& state, MemberId id) {
+    const MemberList* list = newest_list(state.facts);
+    const ListedMember* listed = list == nullptr ? nullptr : find_member(*list, id);
+    return listed != nullptr && hold_on(state, *listed) != RepairHold::none;
+}
+
+enum class Approvals : std::uint8_t { as_given, assumed };
+
+PlannedMember planned(const State& state, const ListedMember& listed, Approvals approvals) {
     const Facts& facts = state.facts;
     PlannedMember member;
     member.id = listed.id;
@@ -78,6 +92,11 @@ PlannedMember planned(const State& state, const ListedMember& listed) {
     // A replica that has the turn may stop at any moment, so no change may count on it.
     if (member.health == MemberHealth::serving && member.ordinal &&
         facts.record->turn == member.ordinal)
+        member.health = MemberHealth::quiet;
+    const RepairHold hold = hold_on(state, listed);
+    member.is_held = hold == RepairHold::maintenance ||
+                     (hold == RepairHold::approval && approvals == Approvals::as_given);
+    if (member.is_held && member.health == MemberHealth::failed)
         member.health = MemberHealth::quiet;
     member.stuck = is_stuck(state, listed) || (listed.learner && content_is_undecided(facts));
     return member;
@@ -129,7 +148,9 @@ bool founder_is_unrecorded(const ClusterRecord& record, Ordinal ordinal,
                record.founders.end();
 }
 
-bool entry_needs_lease(const Facts& facts, Ordinal ordinal, const ReplicaEntry& entry) {
+bool entry_needs_lease(const State& state, Ordinal ordinal, const ReplicaEntry& entry) {
+    const Facts& facts = state.facts;
+    if (asks(entry) && removal_is_held(state, entry.member_id)) return false;
     const bool desired = facts.desired->includes(ordinal);
     if (asks(entry)) return (desired && !content_is_undecided(facts)) || entry.member_id.value != 0;
     if (entry.member_id.value == 0) return false;
@@ -217,6 +238,30 @@ bool all_have_answered(const State& state) {
     });
 }
 
+std::optional<PlanView> view_of(const State& state, const MemberList& list, Approvals approvals) {
+    const Facts& facts = state.facts;
+    if (!facts.desired || facts.desired->is_paused()) return std::nullopt;
+    PlanView view;
+    view.desired = *facts.desired;
+    view.version = oldest_answering(facts);
+    // A peer may still report its doubt about a member that has been removed.
+    const auto is_doubted = [&](const ListedMember& one) { return peers_doubt(state, one.id); };
+    view.content_is_disputed = facts.judged.verdict == HashVerdict::undecided ||
+                               doubt_awaits_verdict(facts) ||
+                               std::ranges::any_of(list.members, is_doubted);
+    for (const ListedMember& member : list.members)
+        view.members.push_back(planned(state, member, approvals));
+    for (const auto& [ordinal, entry] : facts.record->replicas) {
+        const bool listed =
+            entry.member_id.value != 0 && find_member(list, entry.member_id) != nullptr;
+        if (entry.member_id.value != 0 && !listed) view.expelling.push_back(ordinal);
+        if (asks(entry) && entry.member_id.value == 0 && !content_is_undecided(facts))
+            view.asking.push_back(ordinal);
+    }
+    if (is_adopting(facts.record)) return while_adopting(std::move(view), *facts.record);
+    return view;
+}
+
 }  // namespace
 
 bool departing(const Facts& facts) {
@@ -271,28 +316,14 @@ bool admission_is_known(const State& state) {
 }
 
 std::optional<PlanView> plan_view(const State& state) {
-    const Facts& facts = state.facts;
-    if (!list_is_evidence(state) || !facts.desired || facts.desired->is_paused())
-        return std::nullopt;
-    PlanView view;
-    view.desired = *facts.desired;
-    view.version = oldest_answering(facts);
-    // A peer may still report its doubt about a member that has been removed.
-    const auto is_doubted = [&](const ListedMember& one) { return peers_doubt(state, one.id); };
-    view.content_is_disputed = facts.judged.verdict == HashVerdict::undecided ||
-                               doubt_awaits_verdict(facts) ||
-                               std::ranges::any_of(facts.list->members, is_doubted);
-    for (const ListedMember& member : facts.list->members)
-        view.members.push_back(planned(state, member));
-    for (const auto& [ordinal, entry] : facts.record->replicas) {
-        const bool listed =
-            entry.member_id.value != 0 && find_member(*facts.list, entry.member_id) != nullptr;
-        if (entry.member_id.value != 0 && !listed) view.expelling.push_back(ordinal);
-        if (asks(entry) && entry.member_id.value == 0 && !content_is_undecided(facts))
-            view.asking.push_back(ordinal);
-    }
-    if (is_adopting(facts.record)) return while_adopting(std::move(view), *facts.record);
-    return view;
+    if (!list_is_evidence(state)) return std::nullopt;
+    return view_of(state, *state.facts.list, Approvals::as_given);
+}
+
+std::optional<PlanView> view_if_approved(const State& state) {
+    const MemberList* list = newest_list(state.facts);
+    if (list == nullptr || !state.facts.record) return std::nullopt;
+    return view_of(state, *list, Approvals::assumed);
 }
 
 bool must_admit_itself(const Facts& facts) {
@@ -313,12 +344,14 @@ bool work_is_visible(const State& state) {
         });
     for (const auto& [ordinal, entry] : facts.record->replicas) {
         if (founder_is_unrecorded(*facts.record, ordinal, entry) && !asks(entry)) continue;
-        if (entry_needs_lease(facts, ordinal, entry)) return true;
+        if (entry_needs_lease(state, ordinal, entry)) return true;
     }
     // While it is undecided whose content is right, a silent member may hold the copy that decides,
     // so it is not removed.
     for (const auto& [id, member] : state.members)
-        if (member.phase == MemberPhase::failed && !content_is_undecided(facts)) return true;
+        if (member.phase == MemberPhase::failed && !content_is_undecided(facts) &&
+            !removal_is_held(state, id))
+            return true;
     return doubt_is_work(state) || space_is_work(state);
 }
 

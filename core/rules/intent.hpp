@@ -36,6 +36,8 @@ bool admission_is_known(const State& state);
 
 // The planner's input; nullopt: there is no linearizable member list, or no replica is desired.
 std::optional<PlanView> plan_view(const State& state);
+// The same by the newest list, and as if a person had approved every repair. Only for people.
+std::optional<PlanView> view_if_approved(const State& state);
 
 // The other members may have no agent yet, so this agent may hold the lease although its own member
 // was removed, or is a learner (core/rules/pod_adoption.hpp).

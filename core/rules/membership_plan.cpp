@@ -36,6 +36,7 @@ Plan about(PlanKind kind, RuleId why, const PlannedMember& member) {
 std::optional<Plan> continue_learner(const PlanView& view) {
     for (const PlannedMember& member : view.members) {
         if (!member.learner) continue;
+        if (member.is_held) return waiting(RuleId::N12);
         if (!member.ordinal) return about(PlanKind::remove, RuleId::N02, member);
         if (surplus(view, member)) return about(PlanKind::remove, RuleId::N03, member);
         if (member.health == MemberHealth::failed || member.stuck)

@@ -28,6 +28,7 @@ struct PlannedMember {
     MemberHealth health = MemberHealth::quiet;
     bool stuck = false;    // a learner without progress beyond the limit
     bool recorded = true;  // the record names this member id for its replica
+    bool is_held = false;  // its removal as a repair waits for a person (core/rules/repairs.hpp)
     bool operator==(const PlannedMember&) const = default;
 };
 

@@ -10,6 +10,7 @@
 #include "core/facts/generation.hpp"
 #include "core/facts/sizes.hpp"
 #include "core/rules/adoption.hpp"
+#include "core/rules/maintenance.hpp"
 #include "core/rules/quorum.hpp"
 #include "core/rules/record_edits.hpp"
 
@@ -40,11 +41,14 @@ bool clears(const ReplicaEntry& entry, const Operation& rollout) {
            (is_withdrawn(rollout) && entry.generation == rollout.id);
 }
 
-// The replica of a voter that serves and is not about to be removed.
-std::optional<Ordinal> reliable_replica_of(const Facts& facts, const ListedMember& member) {
+// The replica of a voter that serves, and is neither about to be removed nor in maintenance.
+std::optional<Ordinal> reliable_replica_of(const State& state, const ListedMember& member,
+                                           Ordinal except) {
+    const Facts& facts = state.facts;
     const auto ordinal = ordinal_of(facts, member);
-    if (member.learner || !ordinal || ordinal == facts.settings.self) return std::nullopt;
+    if (member.learner || !ordinal || ordinal == except) return std::nullopt;
     if (!serves(facts, *ordinal) || facts.diverged.contains(member.id)) return std::nullopt;
+    if (is_in_maintenance(state, *ordinal)) return std::nullopt;
     return facts.desired->includes(*ordinal) ? ordinal : std::nullopt;
 }
 
@@ -118,6 +122,11 @@ std::string refusal_of(const Operation& request, const Facts& facts) {
     if (facts.desired->is_paused()) return "the cluster is paused";
     if (replica && !facts.desired->includes(*replica))
         return "replica " + std::to_string(replica->value) + " is beyond the desired replica count";
+    // A rolling restart would wait for the replica, or restart it.
+    if (const auto& maintenance = facts.record ? facts.record->maintenance : std::nullopt;
+        maintenance && restore == nullptr && !is_lock_out(request))
+        return "replica " + std::to_string(maintenance->replica.value) +
+               " is in maintenance; end that first";
     if (restore == nullptr)
         return facts.record && is_founded(*facts.record)
                    ? ""
@@ -168,7 +177,7 @@ VolumeIdentity restored_identity(const Facts& facts) {
     identity.nonce = Nonce{scramble(facts.record->operation->id.value) | 1};
     identity.data_seen = true;
     // If the store loses the record now, this copy lets the seed finish the restore.
-    if (facts.settings.policy.record_copies) identity.record = facts.record;
+    if (facts.settings.policy.record_copies) identity.record = without_maintenance(*facts.record);
     return identity;
 }
 
@@ -225,15 +234,21 @@ std::optional<Ordinal> unready_replica(const Facts& facts, Ordinal except) {
     return std::nullopt;
 }
 
+std::size_t reliable_voters_beside(const State& state, Ordinal replica) {
+    const MemberList* list = newest_list(state.facts);
+    if (list == nullptr || state.now < awake_since(state.facts)) return 0;
+    return static_cast<std::size_t>(std::ranges::count_if(list->members, [&](const auto& member) {
+        return reliable_replica_of(state, member, replica) &&
+               !content_was_found_wrong(state, member.id);
+    }));
+}
+
 bool quorum_can_spare_own_member(const State& state) {
     const Facts& facts = state.facts;
     const MemberList* list = newest_list(facts);
     if (list == nullptr || state.now < awake_since(facts)) return false;
     const std::size_t voters = voters_of(*list).size();
-    const auto reliable =
-        static_cast<std::size_t>(std::ranges::count_if(list->members, [&](const auto& member) {
-            return reliable_replica_of(facts, member) && !content_was_found_wrong(state, member.id);
-        }));
+    const std::size_t reliable = reliable_voters_beside(state, facts.settings.self);
     if (facts.desired->size() < 3 && voters <= facts.desired->size()) return reliable + 1 >= voters;
     return reliable >= quorum(voters);
 }
@@ -248,20 +263,21 @@ bool others_commit_without_own_member(const State& state) {
     const MemberId leader = own->status.leader;
     if (leader == MemberId{} || leader == own->status.member_id) return false;
     const auto follows = [&](const ListedMember& member) {
-        const auto replica = reliable_replica_of(facts, member);
+        const auto replica = reliable_replica_of(state, member, facts.settings.self);
         return replica && facts.probes.find(*replica)->status.leader == leader;
     };
     return static_cast<std::size_t>(std::ranges::count_if(list->members, follows)) >=
            quorum(voters);
 }
 
-MemberId successor_of_own_member(const Facts& facts) {
+MemberId successor_of_own_member(const State& state) {
+    const Facts& facts = state.facts;
     const MemberList* list = newest_list(facts);
     if (list == nullptr || !facts.desired) return {};
     MemberId successor;
     Instant latest;
     for (const ListedMember& member : list->members) {
-        const auto ordinal = reliable_replica_of(facts, member);
+        const auto ordinal = reliable_replica_of(state, member, facts.settings.self);
         if (!ordinal || facts.probes.find(*ordinal)->healthy_since <= latest) continue;
         latest = facts.probes.find(*ordinal)->healthy_since;
         successor = member.id;

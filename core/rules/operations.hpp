@@ -59,6 +59,9 @@ std::vector<Ordinal> outdated_replicas(const Facts& facts);
 // serve, or its agent has not reported that it is healthy. `except` is left out.
 std::optional<Ordinal> unready_replica(const Facts& facts, Ordinal except = no_replica);
 
+// The voters other than that of this replica which serve, stay, and are not in maintenance.
+std::size_t reliable_voters_beside(const State& state, Ordinal replica);
+
 // The voters that serve and stay are a quorum without this replica's member. With fewer than three
 // desired replicas they never are; there it is enough that all others serve.
 bool quorum_can_spare_own_member(const State& state);
@@ -70,7 +73,7 @@ bool quorum_can_spare_own_member(const State& state);
 bool others_commit_without_own_member(const State& state);
 // The voter that should lead after this replica: of those that serve and stay, the one that was
 // restarted last, so that leadership moves only once. 0: there is none.
-MemberId successor_of_own_member(const Facts& facts);
+MemberId successor_of_own_member(const State& state);
 
 // The holder of the turn has had as long to come back as a silent member has before it is replaced.
 bool turn_has_expired(const State& state);

@@ -8,6 +8,7 @@
 #include "core/facts/evidence.hpp"
 #include "core/facts/memory.hpp"
 #include "core/rules/identity.hpp"
+#include "core/rules/maintenance.hpp"
 
 namespace quorate {
 namespace {
@@ -328,6 +329,7 @@ ClusterRecord without_rebuild(const Facts& facts) {
 
 ClusterRecord with_feature_level(ClusterRecord record, FeatureLevel level) {
     record.feature_level = level;
+    if (level < level_of_repairs) record.maintenance.reset();
     return record;
 }
 
@@ -344,7 +346,7 @@ std::string next_token(const ClusterRecord& record) {
 }
 
 ClusterRecord with_new_epoch(const Facts& facts) {
-    ClusterRecord record = known(facts);
+    ClusterRecord record = without_maintenance(known(facts));
     record.token = next_token(record);
     record.rebuild.reset();
     record.turn.reset();

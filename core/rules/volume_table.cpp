@@ -16,6 +16,7 @@
 #include "core/rules/membership_repair.hpp"
 #include "core/rules/readiness.hpp"
 #include "core/rules/record_edits.hpp"
+#include "core/rules/repairs.hpp"
 #include "core/rules/version_gate.hpp"
 
 namespace quorate {
@@ -683,6 +684,12 @@ Words why_unusable(const State& state) {
     if (!state.replica.condemned) return discontinuity_in_full(state);
     return {.detail = etcd_was_removed(state.facts) ? "removed-from-cluster" : "refused-by-etcd"};
 }
+bool maintenance_holds_data(const State& state) {
+    return others_serve(state) && hold_on_own_data(state) == RepairHold::maintenance;
+}
+bool data_awaits_approval(const State& state) {
+    return others_serve(state) && hold_on_own_data(state) == RepairHold::approval;
+}
 // clang-format off
 constexpr std::array instead_of_setting_aside{
     parks<adoption_is_unfinished> (X39, "this volume does not hold its member's data, and no member is replaced before all are adopted; the data was left in place",
@@ -690,6 +697,10 @@ constexpr std::array instead_of_setting_aside{
     parks<setting_aside_keeps_failing> (X33, "this volume's data cannot be set aside",
                                              "fix the cause, or move the data away; the agent retries automatically", why_not_set_aside),
     waits<history_is_uncompared> ("other agents may show that this volume holds writes that the cluster has lost"),
+    parks<maintenance_holds_data> (X47, "this volume cannot be used, and the replica is in maintenance; the data was left in place",
+                                        "put this replica's latest data back, or end the maintenance", why_unusable),
+    parks<data_awaits_approval> (X48, "this volume cannot be used, and its repair waits for an approval; the data was left in place",
+                                      "put this replica's latest data back, or approve the repair", why_unusable),
     waits<quorum_may_return> ("waits for other members to serve again before setting the data aside"),
     parks<nothing_else_fits> (X18, "this volume cannot be used, and no other member is serving; the data was left in place",
                                    quorum_is_needed_step, why_kept),
@@ -757,6 +768,8 @@ VolumeFinding judge_volume(const State& state) {
     if (finding.verdict == set_aside &&
         (setting_aside_keeps_failing(state) || history_is_uncompared(state)))
         return first_of(instead_of_setting_aside, volume);
+    if (finding.verdict == set_aside && hold_on_own_data(state) != RepairHold::none)
+        return first_of(instead_of_setting_aside, volume);
     if (!leads_to_a_start(finding.verdict)) return finding;
     const auto gate = version_gate(version_case(state.facts));
     if (!gate) return finding;
@@ -765,6 +778,13 @@ VolumeFinding judge_volume(const State& state) {
             .reason = gate->why,
             .next_step = {gate->next_step},
             .detail = gate->why};
+}
+
+bool own_data_is_held(const State& state) {
+    if (state.replica.phase != ReplicaPhase::parked || hold_on_own_data(state) == RepairHold::none)
+        return false;
+    const RuleId rule = judge_volume(state).rule;
+    return rule == X47 || rule == X48;
 }
 
 bool may_stop(const Facts& facts) { return facts.stop_requested && !stays_until_removed(facts); }

@@ -43,6 +43,9 @@ struct VolumeFinding {
 
 VolumeFinding judge_volume(const State& state);
 
+// The replica is parked only because its repair is held back (core/rules/repairs.hpp).
+bool own_data_is_held(const State& state);
+
 // The agent was asked to stop and may do so now. It may not while its etcd is a voter that is still
 // to be removed, because the others may need its vote.
 bool may_stop(const Facts& facts);

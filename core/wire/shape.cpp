@@ -178,6 +178,7 @@ void describe(Fields<State>& fields) {
         .absent_when_fresh(&State::rollout)
         .absent_when_fresh(&State::downgrade)
         .absent_when_fresh(&State::features)
+        .absent_when_fresh(&State::maintenance)
         .absent_when_fresh(&State::tuning)
         .absent_when_fresh(&State::retention)
         .absent_when_fresh(&State::restart);
@@ -191,6 +192,7 @@ void describe(Fields<Facts>& fields) {
         .absent_when_fresh(&Facts::compactions_apart)
         .absent_when_fresh(&Facts::backup)
         .absent_when_fresh(&Facts::history)
+        .absent_when_fresh(&Facts::repairs)
         .from(40, &Facts::learners_differed)
         .from(37, &Facts::peers)
         .from(42, &Facts::rebuild_seen_at)

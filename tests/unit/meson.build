@@ -73,3 +73,6 @@ subdir('core/server')
 
 test('merging', executable('merging_test', 'core/rules/merging_test.cpp',
   include_directories: root, link_with: core_merging, dependencies: gtest_main), suite: ['unit', 'short'])
+
+test('repairs', executable('repairs_test', 'core/rules/repairs_test.cpp',
+  include_directories: root, link_with: core, dependencies: gtest_main), suite: ['unit', 'short'])

@@ -29,7 +29,7 @@ std::uint32_t level_written(const State& agent) {
 }
 
 TEST(Features, TheLevelStaysWhileOneReplicaRunsAnOlderBuild) {
-    EXPECT_EQ("none", decided(turn_features(with_builds({1, 1, 0}, 0))));
+    EXPECT_EQ("none", decided(turn_features(with_builds({2, 2, 0}, 0))));
 }
 
 TEST(Features, TheLevelRisesToThatOfTheOldestBuild) {
@@ -39,9 +39,19 @@ TEST(Features, TheLevelRisesToThatOfTheOldestBuild) {
 }
 
 TEST(Features, TheLevelDoesNotRiseWhileAReplicaHasNotReported) {
-    State agent = with_builds({1, 1, 1}, 0);
+    State agent = with_builds({2, 2, 2}, 0);
     agent.facts.peers.erase(Ordinal{2});
     EXPECT_EQ("none", decided(turn_features(agent)));
+}
+
+TEST(Features, TheLevelOfRepairsIsNotWrittenWithoutAMaintenance) {
+    EXPECT_EQ("none", decided(turn_features(with_builds({1, 1, 1}, 0))));
+}
+
+TEST(Features, AnOlderBuildEndsAMaintenanceThatItWouldIgnore) {
+    State agent = with_builds({1, 0, 1}, 1);
+    agent.facts.record->maintenance = {Ordinal{2}, now + minutes(5), minutes(5)};
+    EXPECT_FALSE(command_of<WriteRecord>(turn_features(agent)).record.maintenance);
 }
 
 TEST(Features, AnOlderBuildLowersTheLevelItself) {
@@ -51,12 +61,12 @@ TEST(Features, AnOlderBuildLowersTheLevelItself) {
 }
 
 TEST(Features, TheReportOfAnOlderBuildLowersTheLevel) {
-    EXPECT_EQ(1U, level_written(with_builds({2, 1, 2}, 2)));
+    EXPECT_EQ(2U, level_written(with_builds({3, 2, 3}, 3)));
 }
 
 TEST(Features, AReportFromBeforeTheLevelFellDoesNotRaiseItAgain) {
-    State agent = with_builds({1, 1, 1}, 0);
-    agent.features.seen = {1};
+    State agent = with_builds({2, 2, 2}, 0);
+    agent.features.seen = {2};
     agent.facts.peers[Ordinal{2}].at = now - seconds(1);
     const auto noted = turn_features(agent);
     ASSERT_EQ("Z21", answer(noted));

@@ -178,6 +178,7 @@ TEST(WireEnums, AreThoseOfTheCore) {
     ExpectTheSameNames<TuningPhase>("TuningPhase");
     ExpectTheSameNames<DowngradePhase>("DowngradePhase");
     ExpectTheSameNames<FeaturesPhase>("FeaturesPhase");
+    ExpectTheSameNames<MaintenancePhase>("MaintenancePhase");
     ExpectTheSameNames<ActionKind>("ActionKind");
     ExpectTheSameNames<HashVerdict>("HashVerdict");
 }
