@@ -30,6 +30,7 @@ enum class Purpose : std::uint8_t {
     consensus,
     owner,
     set_watch,
+    attendant,
     count_,
 };
 

@@ -28,6 +28,7 @@ void Oracles::issued(std::uint8_t agent, const Command& command) {
     last_command_[agent] = command.id;
     intents_.issued(agent, command);
     check_restraint(agent, command);
+    world_.attendant.check(agent, command);
     if (const auto* removal = std::get_if<RemoveMember>(&command.body))
         removal_issued_[removal->member_id.value] = world_.kernel.now;
     if (std::holds_alternative<StopEtcd>(command.body)) operations_.stopping(agent);
@@ -171,6 +172,8 @@ void Oracles::writing(std::uint8_t agent, const WriteRecord& write) {
     const bool approved =
         std::find(approved_.begin(), approved_.end(),
                   Approval{now->epoch, order.survivor, order.position}) != approved_.end();
+    if (is_next && !approved && world_.config.policy.asks_first)
+        report("S31", "no person approved the rebuild from " + name(order.survivor));
     if (is_next && !approved && world_.store.desired.size() != 1 &&
         !excused(Excuse::just_scaled, "S7", scaled_lately()))
         report("S7", "no person approved the rebuild from " + name(order.survivor));

@@ -66,7 +66,9 @@ void OperationChecks::stopping(std::uint8_t o) {
         world_.cluster.serves(o) && is_valid && since != Instant{} && since + unknowable < now;
     const bool could_wait =
         facts.desired->size() >= 3 && facts.desired->includes(Ordinal{o}) && facts.record;
-    if (repeats || !is_needed || !could_wait) return;
+    const bool is_out_of_time =
+        facts.stop_limit && state.now >= facts.stop_limit->asked_at + world_.config.stop_wait;
+    if (repeats || !is_needed || !could_wait || is_out_of_time) return;
     std::size_t voters = 0;
     std::size_t others = 0;
     for (const View& view : world_.cluster.process(o).conf) {

@@ -35,6 +35,7 @@ bool Peace::all_is_well() const {
     const Process& p = world_.cluster.process(*leader);
     if (!p.accused.empty() || !p.short_of.empty()) return false;
     if (world_.servers.some_takes_itself_for_a_copy()) return false;
+    if (world_.store.record->maintenance) return false;
     // An operation stops members on purpose, also one that the record does not have yet.
     const auto has_work = [](const auto& agent) {
         const State& state = agent->state();

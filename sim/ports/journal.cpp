@@ -7,6 +7,8 @@ namespace quorate::sim {
 void keep_newest(Journal& journal, const State& state) {
     journal.live_sizes = state.facts.space.live_sizes;
     journal.defragments = state.restart.defragments;
+    const bool restarts = state.restart.phase == RestartPhase::ending;
+    journal.approvals = restarts ? state.facts.repairs.approvals : std::vector<RepairApproval>();
     // Two records can have the same revision: one was lost, and another agent wrote it anew.
     const auto& newest = newest_record(state.facts);
     if (journal.newest != newest) journal.newest = newest;
@@ -22,6 +24,8 @@ State VolumeJournal::folded() const {
     state.facts.record_before = kept_.newest;
     state.facts.space.live_sizes = kept_.live_sizes;
     state.restart.defragments = kept_.defragments;
+    state.facts.repairs.approvals = kept_.approvals;
+    if (!kept_.approvals.empty()) state.restart.phase = RestartPhase::ending;
     state.last_command = kept_.folded.last_command;
     for (auto record = kept_.records.rbegin(); record != kept_.records.rend(); ++record) {
         if (record->decision.commands.empty()) continue;

@@ -6,6 +6,7 @@
 //   seed N · version A.B.C · policy quick|default · volumes retain|delete · grace 60s · backup on
 //   compaction off                      the agents compact only after an alarm
 //   idle-after 20s                      from then on no client writes
+//   stop-wait 20s                       the limit of a stop that waits for the quorum
 //   revisions-per-write N               a write stands for so many when S8 is checked
 //   year 2027                           by the agents' clocks; otherwise 1970
 //   begin restore                       the cluster begins with a restore instead of being founded
@@ -27,6 +28,8 @@
 //   adopt N · undo N · interrupt N      starts `quorate adopt apply` or `undo` there, or kills it
 //   upgrade N|all A.B.C                 another etcd, in a new pod · downgrade A.B (enabled)
 //   build N LEVEL                       from its next start, that agent has this feature level
+//   repairs ask|auto · approve-repair N the setting; a person approves the repair that waits there
+//   maintain N 60s                      a maintenance of that replica; 0s ends it
 //   settle                              faults end; then steady, within ten minutes
 //   expect steady within 60s
 //   expect parked within 60s [TEXT]     an agent parks, and its reason contains TEXT
@@ -38,6 +41,9 @@
 //   expect epoch N · expect voters N · expect no leader · expect writes
 //   expect release N A.B.C              this release serves there
 //   expect feature-level N              the record has this one
+//   expect repair N|none                a repair of this replica waits for an approval
+//   expect maintenance N|none           the record has it
+//   expect stopped N · expect running N the agent of this replica
 //   expect agreed A.B                   the members agreed on this cluster version
 //   expect disarmed                     no CORRUPT alarm stands, and no agent doubts the content
 //   expect room                         the same for NOSPACE
@@ -131,6 +137,8 @@ class Runner {
             compacts_ = value != "off";
         } else if (what == "idle-after" && parse_span(value)) {
             config_.idle_after = parse_span(value);
+        } else if (what == "stop-wait" && parse_span(value)) {
+            config_.stop_wait = *parse_span(value);
         } else if (what == "revisions-per-write" && number(value)) {
             config_.revisions_per_write = static_cast<std::int64_t>(*number(value));
         } else if (what == "recreated-keys-up-to" && number(value)) {
@@ -201,6 +209,17 @@ class Runner {
         } else if (verb == "build" && words.size() == 3 && replica(words, 1) && number(words[2])) {
             world_->agents[*replica(words, 1)]->install_build(
                 {static_cast<std::uint32_t>(*number(words[2]))});
+        } else if (verb == "repairs" && words.size() == 2) {
+            world_->attendant.set_repairs(words[1] == "ask");
+        } else if (verb == "approve-repair" && replica(words, 1)) {
+            const auto repair = world_->attendant.waiting_repair(Ordinal{*replica(words, 1)});
+            if (!repair) return "no repair of this replica waits";
+            world_->attendant.approve(repair->approval);
+        } else if (verb == "maintain" && words.size() == 3 && replica(words, 1) &&
+                   parse_span(words[2])) {
+            if (!world_->attendant.request_maintenance(Ordinal{*replica(words, 1)},
+                                                       *parse_span(words[2])))
+                return "no agent answers";
         } else if (verb == "take-over" && !world_->has_host()) {
             return world_->servers.give_up() ? "" : "no agent misses a majority";
         } else if (verb == "adopt" && config_.adopts && world_->has_host()) {
@@ -420,6 +439,10 @@ class Runner {
             return world_->store.record && world_->store.record->feature_level.value == *n
                        ? ""
                        : "the record does not have this feature level";
+        if (what == "repair") return repair_waits(n);
+        if (what == "maintenance") return maintenance_is(n);
+        if ((what == "stopped" || what == "running") && replica(words, 2))
+            return world_->runs(*replica(words, 2)) == (what == "running") ? "" : "it is not";
         if (what == "operation") return operation(words);
         if (what == "release") return runs_release(words);
         if (what == "agreed") return agreed(value);
@@ -434,6 +457,20 @@ class Runner {
         if (what == "backup" && n) return backup_of(*n);
         if (what == "ready" || what == "unready") return says_ready(words, what == "ready");
         return "unknown expectation";
+    }
+
+    std::string repair_waits(std::optional<std::uint64_t> expected) const {
+        for (std::uint8_t o = 0; o < World::size; ++o)
+            if (world_->attendant.waiting_repair(Ordinal{o}).has_value() != (expected == o))
+                return (expected == o ? "no repair waits for " : "a repair waits for ") + name(o);
+        return {};
+    }
+
+    std::string maintenance_is(std::optional<std::uint64_t> expected) const {
+        const auto& record = world_->store.record;
+        if (!record || !record->maintenance) return expected ? "there is no maintenance" : "";
+        const std::uint32_t found = record->maintenance->replica.value;
+        return expected == found ? "" : "replica " + std::to_string(found) + " is in maintenance";
     }
 
     std::string operation(const Words& words) const {

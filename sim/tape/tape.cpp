@@ -408,6 +408,7 @@ Tape draw_tape(const TapeOptions& options) {
     tape.seed = options.seed;
     tape.place = options.place;
     tape.adopts = options.adopts;
+    tape.asks_first = options.asks_first;
     tape.owner_removes =
         tape.adopts && tape.place == PlaceKind::pods && scramble(options.seed) / 32 % 2 == 0;
     tape.replicas = sizes[draws.below(std::size(sizes))];
@@ -450,6 +451,7 @@ Config config_of(const Tape& tape) {
     config.volumes = tape.volumes;
     config.backs_up = tape.backs_up;
     config.policy.compacts = tape.compacts;
+    config.policy.asks_first = config.is_attended = tape.asks_first;
     config.idle_after = tape.idle_after;
     config.pod_grace = tape.pod_grace.value_or(config.pod_grace);
     // As many as the jump of a rebuild covers, if its survivor misses every write of this life.
@@ -466,6 +468,7 @@ std::string text_of(const Tape& tape, const std::string& claim) {
          << (tape.backs_up ? "\nbackup on" : "") << (tape.compacts ? "" : "\ncompaction off")
          << (tape.place == PlaceKind::servers ? "\nplace servers" : "")
          << (tape.adopts ? "\nbegin adoption" : "") << (tape.owner_removes ? "\nhook removes" : "")
+         << (tape.asks_first ? "\nrepairs ask" : "")
          << (tape.addresses_change ? "\naddresses change" : "")
          << (tape.idle_after ? "\nidle-after " + text_of(*tape.idle_after) : "")
          << (tape.pod_grace ? "\ngrace " + text_of(*tape.pod_grace) : "") << "\nreplicas "
@@ -509,6 +512,8 @@ class Reader {
             tape_.backs_up = value == "on";
         else if (words[0] == "compaction")
             tape_.compacts = value != "off";
+        else if (words[0] == "repairs")
+            tape_.asks_first = value == "ask";
         else if (words[0] == "addresses" && value == "change")
             tape_.addresses_change = true;
         else if (words[0] == "idle-after" && parse_span(value))

@@ -25,6 +25,7 @@ struct Tape {
     bool compacts = true;   // Policy::compacts
     bool adopts = false;    // Config::adopts, by a person who tries at random
     bool owner_removes = false;
+    bool asks_first = false;  // Policy::asks_first, and Config::is_attended
     bool addresses_change =
         false;  // with each start, which etcd may take badly (Cluster::connected)
     std::optional<Span> idle_after;  // Config::idle_after
@@ -46,6 +47,7 @@ struct TapeOptions {
     PlaceKind place = PlaceKind::pods;
     bool adopts = false;
     bool is_in_vcluster = false;  // pods are Parallel, and have 15 s to end
+    bool asks_first = false;
 };
 Tape draw_tape(const TapeOptions& options);
 

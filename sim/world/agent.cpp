@@ -208,7 +208,7 @@ void Agent::post(Observation observation) {
 void Agent::ask_to_stop(StopUrgency urgency) {
     const bool unread = world_.has_host() && !read_store();
     if (unread) posted_desired_.reset();  // posted once they can be read, even if unchanged
-    post(StopRequested{unread, urgency == StopUrgency::when_spared});
+    post(StopRequested{unread, urgency == StopUrgency::when_spared, world_.config.stop_wait});
 }
 
 // Observations that wait for one sync share it, so only the first one adds the delay `before`.

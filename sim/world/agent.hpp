@@ -249,7 +249,7 @@ class Agent final : private PartOfWorld,
     Instant paced_since_;  // by the world's clock, when its clock was `ahead_` of it
     std::uint64_t life_ = 0;
     Version etcd_;  // the release that this life found installed
-    FeatureLevel installed_build_;
+    FeatureLevel installed_build_ = feature_level_of_build;
     OperationId generation_;  // that this life has started with
     GenerationFlaw flaw_ = GenerationFlaw::none;
     HealthChecked health_;

@@ -134,9 +134,10 @@ struct Journal {
         {};  // these distinguish an absence of the agent from a silence of its peers
     std::optional<ClusterRecord> newest = {};
     std::vector<SizeSample> live_sizes = {};
-    bool defragments = false;  // RestartState::defragments
-    State folded = {};         // the state before the first of `records`
-    bool flipped = false;      // a bit is wrong: the next life sets the journal aside
+    bool defragments = false;                    // RestartState::defragments
+    std::vector<RepairApproval> approvals = {};  // of a life that ends with a planned restart
+    State folded = {};                           // the state before the first of `records`
+    bool flipped = false;  // a bit is wrong: the next life sets the journal aside
 };
 
 // The source of a restore on the volume of its seed, and what the agent has made of it.

@@ -49,6 +49,7 @@ World::World(Config given)
       kernel(config.seed),
       servers(*this),
       owner(*this),
+      attendant(*this),
       cluster(kernel, network, volumes, *this, config.version),
       oracles(*this),
       faults(*this),
@@ -149,6 +150,7 @@ void World::happen(const Happening& what) {
         case Kind::reconcile:
             kernel.schedule(milliseconds(500), what);
             if (config.adopts) owner.tick();
+            if (config.is_attended) attendant.tick();
             if (!has_host()) servers.tend();
             return reconcile();
         case Kind::client_put:

@@ -16,6 +16,7 @@
 #include "sim/oracles/oracles.hpp"
 #include "sim/world/agent.hpp"
 #include "sim/world/api.hpp"
+#include "sim/world/attendant.hpp"
 #include "sim/world/backups.hpp"
 #include "sim/world/cluster.hpp"
 #include "sim/world/disk.hpp"
@@ -55,7 +56,9 @@ struct Config {
     bool adopts = false;            // etcd runs without Quorate at first
     bool owner_removes = false;     // in pods: its manager removes a member when the pod ends
     bool addresses_change =
-        false;  // with each start, which etcd may take badly (Cluster::connected)
+        false;                 // with each start, which etcd may take badly (Cluster::connected)
+    bool is_attended = false;  // a person approves repairs without being asked (Attendant::tick)
+    Span stop_wait = {};       // StopRequested::waits_at_most
     OwnerHabit owner_habit = OwnerHabit::waits;
     Onlooker* onlooker = nullptr;  // must outlive the world
     std::vector<Released>* released_into = nullptr;
@@ -205,6 +208,7 @@ class World final : private EtcdWatcher {
     Api api;
     Servers servers;
     Owner owner;
+    Attendant attendant;
     Cluster cluster;
     Oracles oracles;
     Episodes faults;

@@ -34,6 +34,7 @@ Result<sim::RunOptions> options_of(const LifeArguments& asked) {
     options.grows = asked.grows;
     options.idles = asked.idles;
     options.is_in_vcluster = asked.is_in_vcluster;
+    options.asks_first = asked.asks_first;
     if (asked.is_in_vcluster && (asked.servers || asked.adopts))
         return bad_input("--vcluster: does not go with --servers or --adopting");
     if (asked.until.is_given()) options.until = asked.until;
@@ -81,6 +82,8 @@ void LifeArguments::add_options(const Verb& verb) {
     verb.add_flag("--growing", grows, "a client that never compacts writes in every life");
     verb.add_flag("--idle", idles, "clients never write, or stop before the faults end");
     verb.add_flag("--vcluster", is_in_vcluster, "pods have 15 s to end, as in vCluster");
+    verb.add_flag("--asking", asks_first,
+                  "repairs wait for a person, who also begins maintenances");
 }
 
 unsigned processors() { return std::max(1U, std::thread::hardware_concurrency()); }

@@ -23,6 +23,7 @@ struct LifeArguments {
     bool grows = false;
     bool idles = false;
     bool is_in_vcluster = false;
+    bool asks_first = false;
 
     // All but the seed and the tape.
     void add_options(const Verb& verb);
