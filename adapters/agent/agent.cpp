@@ -307,6 +307,9 @@ class Agent {
                 local_backup_->refresh();
             }
             outbox_.exit_for_other_release();
+            if (const auto asks = config_.read_asks_first();
+                asks && *asks != inbox_.state().facts.settings.policy.asks_first)
+                post(RepairsSet{*asks});
             health_.tick(inbox_.state(), outbox_.etcd_pid());
             health_.post_sync_time();
             probing_.prober.syncs_take(health_.sync_time_so_far());

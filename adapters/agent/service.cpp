@@ -18,9 +18,11 @@
 #include "adapters/status/explained_of.hpp"
 #include "adapters/status/prompt.hpp"
 #include "adapters/status/status.hpp"
+#include "core/base/limits.hpp"
 #include "core/facts/evidence.hpp"
 #include "core/rules/approval.hpp"
 #include "core/rules/intent.hpp"
+#include "core/rules/maintenance.hpp"
 #include "core/rules/quorum.hpp"
 #include "core/rules/recovery_plan.hpp"
 
@@ -87,6 +89,7 @@ struct Service::Shared {
                 if (finding.replica == config.self && service.trouble.empty())
                     service.trouble = finding.what;
         }
+        if (status) service.stop_waits_for = status->self.agent->stop_waits_for;
         return service;
     }
 
@@ -207,6 +210,33 @@ struct Service::Shared {
         if (id == OperationId{}) return "the request names no operation";
         return ask_core(CancelRequested{id}, id, &RequestState::cancel_at);
     }
+
+    Result<void> allow_repair(const RepairApproved& approval) {
+        const std::lock_guard guard(mutex);
+        const bool names_replica =
+            approval.replica == no_replica || approval.replica.value < limits::replicas_max;
+        if (!names_replica || approval.keepers.size() > limits::replicas_max)
+            return refused("the approval names a replica that cannot exist", "");
+        if (is_ending) return unavailable("the agent is ending", "");
+        post(approval);
+        return {};
+    }
+
+    Result<std::string> request_maintenance(const MaintenanceRequested& request) {
+        if (request.lasts < Span{} || request.lasts > maintenance_max)
+            return "a maintenance lasts for at most " + to_text(maintenance_max);
+        std::unique_lock lock(mutex);
+        const Instant before = state.maintenance.request_at;
+        const auto is_answered = [&] {
+            return state.maintenance.request_at != before &&
+                   state.maintenance.phase == MaintenancePhase::idle;
+        };
+        if (!is_ending) post(request);
+        published.wait_for(lock, std::chrono::microseconds(questions::request_patience.us),
+                           [&] { return is_ending || is_answered(); });
+        if (!is_answered()) return unknown("the record does not have the request yet", "");
+        return state.maintenance.refusal;
+    }
 };
 
 Service::Service(std::unique_ptr<Shared> shared) : shared_(std::move(shared)) {}
@@ -226,13 +256,16 @@ Result<std::unique_ptr<Service>> Service::start(const AgentConfig& config, Claim
     shared->checks = &checks;
     shared->post = std::move(post);
     Shared* raw = shared.get();
-    const questions::AgentAnswers answers{.status = std::bind_front(&Shared::status, raw),
-                                          .serving = std::bind_front(&Shared::serving, raw),
-                                          .recovery_plan = std::bind_front(&Shared::plan, raw),
-                                          .approve = std::bind_front(&Shared::approved, raw),
-                                          .request = std::bind_front(&Shared::request, raw),
-                                          .cancel = std::bind_front(&Shared::cancel, raw),
-                                          .decisions = std::bind_front(&Shared::recently, raw)};
+    const questions::AgentAnswers answers{
+        .status = std::bind_front(&Shared::status, raw),
+        .serving = std::bind_front(&Shared::serving, raw),
+        .recovery_plan = std::bind_front(&Shared::plan, raw),
+        .approve = std::bind_front(&Shared::approved, raw),
+        .request = std::bind_front(&Shared::request, raw),
+        .cancel = std::bind_front(&Shared::cancel, raw),
+        .decisions = std::bind_front(&Shared::recently, raw),
+        .allow_repair = std::bind_front(&Shared::allow_repair, raw),
+        .maintenance = std::bind_front(&Shared::request_maintenance, raw)};
     shared->socket = QUORATE_TRY(questions::AgentSocket::start(config.paths.socket, answers));
     return std::unique_ptr<Service>(new Service(std::move(shared)));
 }

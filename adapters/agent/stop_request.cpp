@@ -52,7 +52,7 @@ void StopRequest::ask() {
 void StopRequest::answered(const StopTerms& terms) {
     if (terms.desired) hooks_.desired_is(*terms.desired);
     if (terms.timing == StopTiming::not_yet) return;
-    if (terms.timing == StopTiming::when_quorum_allows) return defer();
+    if (terms.timing == StopTiming::when_quorum_allows) return defer(terms.waits_at_most);
     if (terms.timing == StopTiming::at_once) exit_after(removal_limit);
     begin_stop();
 }
@@ -66,15 +66,16 @@ void StopRequest::unanswered(const Failure& failure) {
                   "cannot read the desired replica count, so this stop is treated as a restart: "
                   "etcd stops, but its member is not removed; " +
                       failure.where + ": " + failure.what);
-        return place_.has_long_grace() ? defer() : begin_stop();
+        return place_.has_long_grace() ? defer({}) : begin_stop();
     }
     // The core does not defer a stop that it has begun.
     if (!posted_ && !place_.has_long_grace())
         hooks_.post(posted_.emplace(StopRequested{.desired_unread = true}));
 }
 
-void StopRequest::defer() {
-    if (!posted_) hooks_.post(posted_.emplace(StopRequested{.may_wait = true}));
+void StopRequest::defer(Span at_most) {
+    if (!posted_)
+        hooks_.post(posted_.emplace(StopRequested{.may_wait = true, .waits_at_most = at_most}));
 }
 
 void StopRequest::begin_stop() { hooks_.post(posted_.emplace(StopRequested{})); }

@@ -34,7 +34,7 @@ class StopRequest {
     void ask();
     void answered(const StopTerms& terms);
     void unanswered(const Failure& failure);
-    void defer();
+    void defer(Span at_most);
     void begin_stop();
     void exit_after(Span limit);
 

@@ -98,6 +98,8 @@ struct AgentConfig {
     Policy policy;
     std::uint64_t journal_bytes_max = 64ULL << 20;
     Span desired_wait = seconds(20);  // Choices::desired_wait
+    // Reads Policy::asks_first anew, about once a second. nullopt: the settings cannot be read now.
+    std::function<std::optional<bool>()> read_asks_first = [] { return std::nullopt; };
     GenerationSpec generation;
     std::optional<process::KeptProgram> control_plane;
     std::optional<BackupSpec> backup;

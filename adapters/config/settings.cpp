@@ -42,6 +42,8 @@ constexpr Span tick = milliseconds(1);
 // clang-format off
 constexpr Key keys[] = {
     {"quota",                &Choices::quota,               none, "size of the database at which etcd refuses writes; 2GiB if unset"},
+    {"repairs",              &Policy::asks_first,           none, "auto: Quorate repairs by itself; ask: each repair waits for quorate repair apply"},
+    {"stop_wait",            &Choices::stop_wait,           none, "how long systemctl stop or a reboot waits for each server that the quorum lacks; 0s does not wait"},
     {"metrics_address",      &Choices::metrics_address,     none, "where servers serve metrics and probes: 127.0.0.1, or 0.0.0.0 or :: for all addresses of the machine; a server with --bind stays on that address"},
     {"local_backup",         &Choices::local_backup,        none, "on: the replicas keep a continuous backup in a tenth of their own disks, and in at most four times the quota"},
     {"compaction",           &Policy::compacts,             none, "on: Quorate compacts history that nears the quota, later if kube-apiserver or etcd should; off: only after a NOSPACE alarm"},
@@ -100,6 +102,8 @@ Result<void> put(Span& field, const Key& key, const std::string& value) {
     return {};
 }
 
+bool is_repairs(const Key& key) { return key.field == Field(&Policy::asks_first); }
+
 Result<void> put(bool& field, const Key& key, const std::string& value) {
     // The words of YAML 1.1, which Helm and Ansible read, and of systemd.
     constexpr std::string_view on[] = {"on", "true", "yes", "y", "1"};
@@ -107,6 +111,11 @@ Result<void> put(bool& field, const Key& key, const std::string& value) {
     std::string word = value;
     for (char& letter : word)
         letter = static_cast<char>(std::tolower(static_cast<unsigned char>(letter)));
+    if (is_repairs(key)) {
+        if (word != "auto" && word != "ask") return bad_value(key.name, value, "auto or ask");
+        field = word == "ask";
+        return {};
+    }
     if (!std::ranges::contains(on, word) && !std::ranges::contains(off, word))
         return bad_value(key.name, value, "on or off");
     field = std::ranges::contains(on, word);
@@ -242,6 +251,7 @@ std::vector<KeyText> keys_of(const Choices& choices) {
     for (const Key& key : keys) {
         std::string value =
             with_field(choices, key, [](const auto& field) { return text_of(field); });
+        if (is_repairs(key)) value = choices.policy.asks_first ? "ask" : "auto";
         texts.push_back({key.name, std::move(value), key.meaning});
     }
     return texts;

@@ -31,6 +31,8 @@ struct Choices {
     Span grace_period = seconds(60);  // an agent that was asked to end is killed after it
     Span desired_wait = seconds(20);  // well below it, and below a pod's grace period
     Span control_plane_grace = seconds(20);
+    Span stop_wait =
+        minutes(3);  // StopRequested::waits_at_most on servers; 0: a stop does not wait
     Span agent_backoff_min = milliseconds(200);
     Span agent_backoff_max = seconds(10);
     std::uint32_t snapshot_count = 10'000;

@@ -11,7 +11,9 @@
 #include "adapters/metrics/catalog.hpp"
 #include "core/explain.hpp"
 #include "core/parked.hpp"
+#include "core/rules/maintenance.hpp"
 #include "core/rules/operations.hpp"
+#include "core/rules/repairs.hpp"
 #include "core/rules/space.hpp"
 
 namespace quorate::metrics {
@@ -164,9 +166,9 @@ void Metrics::state_is(const State& state) {
     families_->operation_failed.Set(stage_is(facts, OperationStage::failed) ? 1 : 0);
     families_->stop_deferred.Set(facts.stop_is_deferred ? 1 : 0);
     families_->desired.Set(facts.desired ? static_cast<double>(facts.desired->size()) : 0);
-    const bool repair_waits = false;
-    const Instant maintenance_ends = {};  // wall time; zero: there is no maintenance
-    families_->repair_waiting.Set(repair_waits ? 1 : 0);
+    families_->repair_waiting.Set(waiting_repairs(state).empty() ? 0 : 1);
+    const Maintenance* maintenance = running_maintenance(state);
+    const Instant maintenance_ends = maintenance == nullptr ? Instant{} : maintenance->ends_at;
     families_->maintenance_ends.Set(static_cast<double>(maintenance_ends.us) / 1e6);
     families_->quota.Set(static_cast<double>(quota_of(facts.settings).value));
     families_->event.Set(static_cast<double>(state.seq.value));

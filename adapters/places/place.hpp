@@ -8,7 +8,7 @@
 //     network       names of a hosts file       names of the headless Service
 //     CA            the agreement of servers    a Secret
 //     store         the agreement of servers    StatefulSet, ConfigMap, Lease
-//     a stop        begins at once              waits until the quorum can spare the member
+//     a stop        under systemd, as in a pod  waits until the quorum can spare the member
 //     people read   also systemd's journal      also Events and the pod's conditions
 #pragma once
 

@@ -18,6 +18,7 @@ enum class StopTiming {
 struct StopTerms {
     StopTiming timing = StopTiming::now;
     std::optional<Desired> desired;  // as read for this answer; nullopt: there is none to read
+    Span waits_at_most = {};         // StopRequested::waits_at_most
 };
 
 }  // namespace quorate

@@ -114,6 +114,11 @@ void Keeper::stop(std::function<void()> then) {
     if (std::exchange(stopping_, true)) return;
     hooks_.changed();
     signal(SIGTERM);
+    renew_grace();
+}
+
+void Keeper::renew_grace() {
+    if (!stopping_) return;
     kill_timer_.set(program_.grace, [this] {
         hooks_.warn(program_.name + ": still running " + seconds_of(program_.grace) +
                     " after SIGTERM: killed");

@@ -57,7 +57,9 @@ class Keeper {
     // Forbids a start, and sends SIGTERM, and SIGKILL after the grace period. Calls `then` when the
     // child has ended; at once when there is none.
     void stop(std::function<void()> then);
-    // The same, but it is never started again.
+    // While the child stops, its grace period begins anew.
+    void renew_grace();
+    // As stop(), but it is never started again.
     void leave(std::function<void()> then);
     // Does nothing when there is no child.
     void signal(int number);

@@ -147,6 +147,17 @@ struct AgentSocket::Running {
         reply_in_turn(respond,
                       [this, asked] { return reply_of<Cancel>(answers.cancel(asked.id)); });
     }
+    void answer(const AllowRepair& asked, const http::Respond& respond) {
+        reply_soon(respond, [this, asked] {
+            const auto done = answers.allow_repair(asked.approval);
+            return done ? reply_of<AllowRepair>(Approved{}) : reply_with(done.error());
+        });
+    }
+    void answer(const RequestMaintenance& asked, const http::Respond& respond) {
+        reply_in_turn(respond, [this, asked] {
+            return reply_of<RequestMaintenance>(answers.maintenance(asked.request));
+        });
+    }
     void answer(const DecisionsAfter& asked, const http::Respond& respond) {
         if (auto news = decisions_after(asked.event); !news.empty())
             return respond({200, reply_of<DecisionsAfter>(std::move(news))});

@@ -46,6 +46,9 @@ struct AgentAnswers {
     std::function<Result<Cancel::Answer>(OperationId)> cancel = {};
     // The recent decisions, oldest first. The thread that takes all questions calls it.
     std::function<std::vector<Explained>()> decisions = {};
+    std::function<Result<void>(const RepairApproved&)> allow_repair = {};
+    // It waits for the record, and takes turns with `request`.
+    std::function<Result<RequestMaintenance::Answer>(const MaintenanceRequested&)> maintenance = {};
 };
 
 // Has threads of its own, so that an agent whose main thread is stuck can still say so.

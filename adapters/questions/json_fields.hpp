@@ -31,6 +31,7 @@ struct JsonFields<questions::MemberService> {
         field("voters", x.voters);
         field("trouble", x.trouble);
         field("denies_agent", x.denies_agent);
+        field("stop_waits_for", x.stop_waits_for);
     }
 };
 
@@ -259,6 +260,19 @@ struct JsonFields<questions::Cancel> {
 template <>
 struct JsonFields<questions::Approve> {
     static void of(auto& field, auto& x) { field("plan_id", x.token); }
+};
+
+template <>
+struct JsonFields<questions::AllowRepair> {
+    static void of(auto& field, auto& x) { JsonFields<RepairApproved>::of(field, x.approval); }
+};
+
+template <>
+struct JsonFields<questions::RequestMaintenance> {
+    static void of(auto& field, auto& x) {
+        field("replica", x.request.replica);
+        field("lasts_us", x.request.lasts);
+    }
 };
 
 template <>

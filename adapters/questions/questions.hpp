@@ -229,8 +229,9 @@ struct Status {
 struct MemberService {
     MemberId voter;  // the agent's member, while it serves as a voter; otherwise 0
     std::uint32_t voters = 0;
-    std::string trouble = {};   // of a replica that is not ready; empty: none is known
-    bool denies_agent = false;  // and serves its other clients
+    std::string trouble = {};         // of a replica that is not ready; empty: none is known
+    bool denies_agent = false;        // and serves its other clients
+    std::string stop_waits_for = {};  // as agent::AgentReport has it
 };
 
 // What a server asks its agent every second. Unlike Status, it syncs nothing on etcd's disk.
@@ -281,6 +282,24 @@ struct Approve {
     std::string token;
 };
 
+// Gives the agent a person's approval of a repair, which some agent has reported as waiting.
+struct AllowRepair {
+    static constexpr const char* name = "allow-repair";
+    static constexpr Span work = Approve::work;
+    using Answer = Approved;
+
+    RepairApproved approval;
+};
+
+// It is answered like a Request.
+struct RequestMaintenance {
+    static constexpr const char* name = "request-maintenance";
+    static constexpr Span work = Request::work;
+    using Answer = Request::Answer;
+
+    MaintenanceRequested request;
+};
+
 // The agent's recent decisions after this event, oldest first. If there is none, it waits for one,
 // but at most `wait_max`, so that an asker can end soon.
 struct DecisionsAfter {
@@ -292,7 +311,7 @@ struct DecisionsAfter {
     EventSeq event;
 };
 
-using AgentQuestion =
-    std::variant<Status, Serving, Request, Cancel, RecoveryPlan, Approve, DecisionsAfter>;
+using AgentQuestion = std::variant<Status, Serving, Request, Cancel, RecoveryPlan, Approve,
+                                   DecisionsAfter, AllowRepair, RequestMaintenance>;
 
 }  // namespace quorate::questions

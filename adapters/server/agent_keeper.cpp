@@ -11,6 +11,7 @@
 #include "adapters/questions/agent_socket.hpp"
 #include "adapters/questions/ask_status.hpp"
 #include "adapters/server/setup/generations.hpp"
+#include "adapters/server/waiting_stop.hpp"
 
 namespace quorate::servers {
 namespace {
@@ -31,6 +32,8 @@ std::vector<std::string> agent_environment() {
                one.starts_with("GODEBUG=") || one.starts_with("GRPC_DNS_RESOLVER=");
     });
     all.emplace_back("GRPC_DNS_RESOLVER=native");
+    if (std::string waits = variable_of_waiting_stop(); !waits.empty())
+        all.push_back(std::move(waits));
     const char* given = std::getenv("GODEBUG");
     all.push_back("GODEBUG=netdns=go" + (given == nullptr ? "" : "," + std::string(given)));
     return all;
@@ -81,6 +84,7 @@ void AgentKeeper::probe() {
         questions::AgentLine line(layout_.of_replica(self_).socket(self_));
         const auto service = ask(line, questions::Serving{}).value_or(questions::MemberService());
         return std::function<void()>([this, service] {
+            if (!service.stop_waits_for.empty()) agent_.renew_grace();
             hooks_.probed(service);
             // Until this server is an acceptor, the record survives fewer failures than etcd.
             const Span pause = service.voter == MemberId{} ? milliseconds(200) : probe_pause;

@@ -82,6 +82,16 @@ void Announcements::follow(const consensus::ServerView& view) {
 }
 
 void Announcements::follow(const questions::MemberService& service) {
+    if (!service.stop_waits_for.empty()) {
+        // The core limits the wait, and what follows it takes less than the unit's own timeout.
+        notify_systemd("EXTEND_TIMEOUT_USEC=" + std::to_string(minutes(2).us));
+        if (std::exchange(stop_waits_, true)) return;
+        const std::string line =
+            "etcd serves until the quorum can spare it; see quorate status, or stop at once with "
+            "quorate down";
+        print_line_(line);
+        return notify_systemd("STATUS=" + line);
+    }
     if (std::exchange(agent_trouble_, service.trouble) != service.trouble &&
         !service.trouble.empty()) {
         notify_systemd("STATUS=" + service.trouble.substr(0, service.trouble.find('\n')) +

@@ -36,6 +36,7 @@ class Announcements {
     std::map<std::string, Instant> printed_;  // until when each is not repeated
     std::string trouble_;
     std::string agent_trouble_;
+    bool stop_waits_ = false;
     std::uint32_t voters_ = 0;  // as last printed
 };
 

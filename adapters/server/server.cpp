@@ -21,6 +21,7 @@
 #include "adapters/server/own_files.hpp"
 #include "adapters/server/pages_port.hpp"
 #include "adapters/server/setup/generations.hpp"
+#include "adapters/server/waiting_stop.hpp"
 
 namespace quorate::servers {
 namespace {
@@ -229,6 +230,7 @@ Result<ServerEnd> run_server(const machine::Layout& layout, const Surroundings& 
                              const std::string& release, const PrintLine& print_line) {
     QUORATE_TRY(machine::ensure_socket_directory(layout));
     QUORATE_TRY(end_leftover_agents(layout));
+    forget_stop_at_once(layout);
     const LocalServer local = QUORATE_TRY(read_local_server(layout));
     const ServerEnd end =
         QUORATE_TRY(Server(layout, local, surroundings, release, print_line).run());

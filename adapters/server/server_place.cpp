@@ -23,6 +23,7 @@
 #include "adapters/server/setup/generations.hpp"
 #include "adapters/server/setup/starting_config.hpp"
 #include "adapters/server/shared_files.hpp"
+#include "adapters/server/waiting_stop.hpp"
 #include "core/base/limits.hpp"
 #include "core/consensus/set_claim.hpp"
 
@@ -241,9 +242,10 @@ std::vector<PlaceCheck> ServerPlace::checks() const {
     return {settings_check(layout_), {Check::record, std::bind_front(check_doors, layout_)}};
 }
 
-// A machine that shuts down cannot wait for the other servers.
 Result<StopTerms> ServerPlace::stop_terms() {
-    return StopTerms{StopTiming::now, QUORATE_TRY(machine::read_desired(layout_.desired()))};
+    StopTerms terms = terms_of_stop(layout_);
+    terms.desired = QUORATE_TRY(machine::read_desired(layout_.desired()));
+    return terms;
 }
 
 }  // namespace quorate::servers

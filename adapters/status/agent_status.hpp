@@ -14,6 +14,7 @@
 #include "core/findings.hpp"
 #include "core/parked.hpp"
 #include "core/rules/claims.hpp"
+#include "core/rules/repairs.hpp"
 #include "core/rules/space.hpp"
 
 namespace quorate::agent {
@@ -101,6 +102,8 @@ struct AgentReport {
     std::uint32_t snapshot_count = 0;
     std::string build = {};           // Quorate's version and commit; empty: the build does not say
     FeatureLevel feature_level = {};  // of that build
+    bool asks_first = false;          // it has repairs=ask
+    std::vector<WaitingRepair> repairs = {};
 };
 
 struct MemberReport {
@@ -172,6 +175,7 @@ struct ClusterView {
     std::uint32_t learners = 0;
     std::vector<MemberReport> members = {};
     std::vector<OtherMember> other_members = {};
+    std::optional<Maintenance> maintenance = {};  // while its time is not over
 };
 
 // What a replica has read from the backup's store.

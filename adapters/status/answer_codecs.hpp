@@ -19,6 +19,16 @@ struct JsonFields<agent::KeptFolder> {
     }
 };
 
+template <>
+struct JsonFields<RepairApproved> {
+    static void of(auto& field, auto& x) {
+        field("epoch", x.epoch);
+        field("replica", x.replica);
+        field("member_id", x.member);
+        field("quorum_kept_by", x.keepers);
+    }
+};
+
 // Reads what is not the status of an agent as nullopt.
 template <>
 struct JsonCodec<std::optional<agent::AgentStatus>> {

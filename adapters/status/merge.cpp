@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "adapters/base/wording.hpp"
+#include "adapters/status/repairs.hpp"
 #include "core/explain.hpp"
 #include "core/rules/adoption.hpp"
 #include "core/rules/quorum.hpp"
@@ -447,6 +448,7 @@ ClusterStatus merge(const Known& known, const Answers& answers) {
     name_lost_majority(known, answers, status);
     add_blocked_writes(status.problems, status.members);
     add_backup(status, answers);
+    add_repairs(status, answers);
     name_backup(status);
     status.phase = phase_of(known, status, view, answers);
     name_failed_beginning(status);

@@ -49,6 +49,9 @@ struct ClusterStatus {
     // As `backup_replica` and `restorable_age`, for the second store.
     std::optional<Ordinal> second_backup_replica = {};
     std::optional<Span> second_restorable_age = {};
+
+    std::vector<WaitingRepair> repairs = {};  // at most one for each replica
+    std::optional<Maintenance> maintenance = {};
 };
 
 // None if their number is unknown.

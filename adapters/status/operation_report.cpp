@@ -113,6 +113,8 @@ std::string deferred_stop_waits_for(const Facts& facts) {
     if (!down.empty()) return named(down) + " to serve";
     if (facts.record && facts.record->turn && facts.record->turn != self)
         return named({*facts.record->turn}) + " to finish its restart";
+    if (facts.record && facts.record->maintenance && facts.record->maintenance->replica != self)
+        return "the maintenance of " + named({facts.record->maintenance->replica}) + " to end";
     return "its turn";
 }
 

@@ -12,6 +12,7 @@
 #include "core/facts/strength.hpp"
 #include "core/parked.hpp"
 #include "core/rules/etcd_versions.hpp"
+#include "core/rules/maintenance.hpp"
 #include "core/rules/migration_mark.hpp"
 #include "core/rules/operations.hpp"
 #include "core/rules/readiness.hpp"
@@ -159,7 +160,9 @@ AgentReport agent_report(const State& state, const StatusExtras& extras) {
         .compacted_by = compactor_of(facts),
         .snapshot_count = extras.snapshot_count,
         .build = extras.build,
-        .feature_level = facts.settings.feature_level};
+        .feature_level = facts.settings.feature_level,
+        .asks_first = facts.settings.policy.asks_first,
+        .repairs = waiting_repairs(state)};
     if (report.quota != Bytes{}) report.forecast = space_forecast(state);
     if (extras.etcd_pid != 0) report.etcd_pid = extras.etcd_pid;
     if (!extras.certificate.advice.empty()) report.certificate = extras.certificate;
@@ -249,6 +252,7 @@ ClusterView view_of(const State& state, const StatusExtras& extras) {
         view.home = record->home;
         view.record_revision = record->revision;
     }
+    if (const Maintenance* running = running_maintenance(state)) view.maintenance = *running;
     if (facts.desired) view.desired = facts.desired->size();
     if (const auto& last = extras.last_decision)
         view.last_decision = {facts.settings.self, last->seq, last->at, last->rules, last->reason};

@@ -5,6 +5,7 @@
 #include "adapters/json/reader.hpp"
 #include "adapters/json/text.hpp"
 #include "adapters/status/answer_codecs.hpp"
+#include "adapters/status/repairs.hpp"
 #include "core/base/limits.hpp"
 
 namespace quorate {
@@ -105,7 +106,27 @@ struct JsonFields<Finding> {
         field("what", x.what);
         field("doing", x.doing);
         field("frees_space", x.frees_space);
+        field("holds_repair", x.holds_repair);
         JsonFields<NextStep>::of(field, x.next_step);
+    }
+};
+
+template <>
+struct JsonFields<WaitingRepair> {
+    static void of(auto& field, auto& x) {
+        field("id", x.id);
+        JsonFields<RepairApproved>::of(field, x.approval);
+        field("cause", x.cause);
+        field("detail", x.detail);
+        field("since_us", x.since);
+    }
+};
+
+template <>
+struct JsonFields<Maintenance> {
+    static void of(auto& field, auto& x) {
+        field("replica", x.replica);
+        field("ends_at_us", x.ends_at);
     }
 };
 
@@ -206,6 +227,8 @@ struct JsonFields<agent::AgentReport> {
         field("set_aside", x.set_aside);
         field("quorate_build", x.build);
         field("feature_level", x.feature_level);
+        field("asks_before_repairs", x.asks_first);
+        field("waiting_repairs", x.repairs);
     }
 };
 
@@ -308,6 +331,7 @@ struct JsonFields<agent::ClusterView> {
         field("learners", x.learners);
         field("members", x.members);
         field("other_members", x.other_members);
+        field("maintenance", x.maintenance);
     }
 };
 
@@ -414,6 +438,8 @@ struct JsonFields<agent::ClusterStatus> {
         field("quorum_lost", x.quorum_lost);
         field("last_decision", x.last_decision);
         field("operation", x.operation);
+        field("waiting_repairs", x.repairs);
+        field("maintenance", x.maintenance);
     }
 };
 
@@ -572,5 +598,7 @@ nlohmann::json json_of(const ClusterStatus& status) {
 nlohmann::json json_of(const RecoveryOffer& offer) { return encoded(offer); }
 
 nlohmann::json json_of(const KeptFolder& kept) { return encoded(kept); }
+
+nlohmann::json repairs_json(const std::vector<WaitingRepair>& repairs) { return encoded(repairs); }
 
 }  // namespace quorate::agent

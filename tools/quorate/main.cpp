@@ -35,6 +35,8 @@ void add_verbs(const quorate::cli::Verb& program) {
     add_history_also_of_any_etcd(program, directory_locator);
     add_wait(program, directory_locator);
     add_abort(program, directory_locator);
+    add_repair(program, directory_locator);
+    add_maintenance(program, directory_locator);
     add_explain_also_of_files(program, directory_locator);
     add_report_also_of_files(program);
     add_log(program, directory_locator);

@@ -69,6 +69,7 @@ constexpr Elsewhere settings_elsewhere[] = {
     {"etcd_arguments", "set controlPlane.backingStore.etcd.embedded.extraArgs instead"},
     {"quota", "it follows from the size of the volume, or from --quota-backend-bytes in extraArgs"},
     {"grace_period", "the pod's terminationGracePeriodSeconds sets this; remove this setting"},
+    {"stop_wait", "the pod's terminationGracePeriodSeconds sets this; remove this setting"},
     {"metrics_address", "a pod serves metrics on all its addresses; remove this setting"},
     {"backup_store", "use quorate.backup.store, with continuous: true"},
     {"backup_schedule", "use quorate.backup.schedule"},

@@ -4,6 +4,7 @@
 #include <sstream>
 #include <utility>
 #include "adapters/base/files.hpp"
+#include "adapters/config/live_setting.hpp"
 #include "adapters/config/quota.hpp"
 #include "adapters/kube/conditions.hpp"
 #include "adapters/kube/events.hpp"
@@ -118,6 +119,8 @@ Result<std::unique_ptr<agent::Place>> PodPlace::open(const std::filesystem::path
     config.backup = backup_spec_of(file.parent_path(), client, pod.names, pod.name());
     config.second_backup = second_backup_spec_of(*config.backup, client, pod.names);
     config.certificates = certificates_of(pod, client);
+    config.read_asks_first = agent::reader_of_repairs(
+        file, [file](const std::string&) { return vcluster::read_config(file); });
     return std::make_unique<PodPlace>(Spec{client, pod, config, warn,
                                            machine::Seal(config.paths.pki, warn), configured.etcd,
                                            file.parent_path(), deployed, file});

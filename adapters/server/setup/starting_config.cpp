@@ -4,6 +4,7 @@
 #include "adapters/base/own_program.hpp"
 #include "adapters/base/wording.hpp"
 #include "adapters/clock/clock.hpp"
+#include "adapters/config/live_setting.hpp"
 #include "adapters/machine/home.hpp"
 #include "adapters/machine/record.hpp"
 #include "adapters/pki/ca_rotation.hpp"
@@ -174,6 +175,9 @@ Result<agent::AgentConfig> starting_config(const Layout& layout, Ordinal self,
     config.backup = backup_spec_of(layout, self, config.etcd, agent::BackupSlot::first);
     config.second_backup = backup_spec_of(layout, self, config.etcd, agent::BackupSlot::second);
     config.restore = restore_spec_of(layout, self);
+    config.read_asks_first = agent::reader_of_repairs(
+        layout.setup(),
+        [layout](const std::string& text) { return parse_setup(text, layout.setup()); });
     return config;
 }
 

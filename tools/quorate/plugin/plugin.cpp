@@ -24,6 +24,8 @@ void add_verbs(const Verb& program) {
     add_history(program, kubectl_locator);
     add_wait(program, kubectl_locator);
     add_abort(program, kubectl_locator);
+    add_repair(program, kubectl_locator);
+    add_maintenance(program, kubectl_locator);
     add_members(program);
     kubectl::add_adopt(program);
     kubectl::add_migrate(program);

@@ -6,6 +6,7 @@
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/base/word_for.hpp"
 #include "adapters/status/claims.hpp"
+#include "adapters/status/repairs.hpp"
 #include "adapters/status/second_store.hpp"
 #include "adapters/status/tolerance.hpp"
 #include "core/explain.hpp"
@@ -255,6 +256,15 @@ std::string render_downgrade(const agent::ClusterStatus& status) {
            "  if it stays, a downgrade is prepared, and no lost member can be replaced\n"
            "  to go on: " +
            upgrade_to(format->stored) + "\n  to cancel it: " + upgrade_to(format->running) + "\n";
+}
+
+std::string render_holds(const agent::ClusterStatus& status) {
+    std::string text;
+    if (const auto& running = status.maintenance)
+        text += "maintenance: " + named({running->replica}) + ", until " +
+                utc_text(running->ends_at) + "; its repairs are held back\n";
+    if (agent::asks_before_repairs(status)) text += "repairs: each waits for an approval\n";
+    return text;
 }
 
 // Empty if all agents that answer run the same build.
@@ -537,7 +547,7 @@ std::string render_status(const agent::ClusterStatus& status, Colour colour,
     std::string text = render_summary(status, colour);
     if (detail == Detail::verbose) text += render_ids(status);
     text += member_table(status.members, status.prompt.is_on_server, detail);
-    text += render_operation(status);
+    text += render_operation(status) + render_holds(status);
     text += detail == Detail::brief ? render_forecast(status) : render_space(status) + growth;
     text += render_others(status.other_members);
     text += render_unresolved(status.members);

@@ -5,6 +5,7 @@
 #include "adapters/formats/conversion/survey.hpp"
 #include "adapters/server/directory.hpp"
 #include "adapters/server/setup/setup.hpp"
+#include "adapters/server/waiting_stop.hpp"
 #include "core/findings.hpp"
 #include "tools/cli/outcome.hpp"
 #include "tools/cli/replica_names.hpp"
@@ -69,6 +70,7 @@ Result<Outcome> down(const std::string& dir) {
     // All formats have the same locks and pid files.
     if (!running_up(layout) && !formats::needs_conversion(layout))
         QUORATE_TRY(must_be_home(layout));
+    if (is_installed(layout)) servers::let_stop_at_once(layout);
     bool something_ran = QUORATE_TRY(stop_holder(layout.up_lock(), layout));
     // Servers, agents and etcds may still run because their parent was killed.
     for (const machine::Layout& server : servers_beside(layout)) {

@@ -18,6 +18,7 @@
 #include "tools/quorate/places/server_rollout.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/agents.hpp"
+#include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/remote/member.hpp"
 #include "tools/quorate/remote/operation.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
@@ -165,6 +166,8 @@ bool needs_restart(const agent::Choices& before, agent::Choices after) {
     after.control_plane_grace = before.control_plane_grace;
     after.election_timeout_max = before.election_timeout_max;
     after.metrics_address = before.metrics_address;
+    after.stop_wait = before.stop_wait;
+    after.policy.asks_first = before.policy.asks_first;
     return after != before;
 }
 
@@ -177,6 +180,44 @@ std::string title_of_change(const machine::SetupChange& change) {
         else
             title += " " + key + (key == "etcd_arguments" ? "" : "=" + value);
     return title;
+}
+
+// An older agent would repair without asking, and 1df5d050 refuses a setting that it does not know.
+Result<void> check_builds_know(Remote& target, const agent::Choices& before,
+                               const agent::Choices& after) {
+    const agent::Choices defaults;
+    const auto is_new = [&](const auto& field) {
+        return field(after) != field(before) && field(after) != field(defaults);
+    };
+    if (!is_new([](const agent::Choices& of) { return of.policy.asks_first; }) &&
+        !is_new([](const agent::Choices& of) { return of.stop_wait; }) &&
+        !is_new([](const agent::Choices& of) { return of.metrics_address; }))
+        return {};
+    for (const MemberReport& member : QUORATE_TRY(target.status()).members)
+        if (member.agent && member.agent->feature_level < level_of_repairs)
+            return failure_of(FailureCause::refusal,
+                              member.name +
+                                  " runs a build of Quorate that does not know this setting; "
+                                  "upgrade Quorate there first");
+    return {};
+}
+
+// Agents read `repairs` from the kept settings while they run. So it takes effect before any
+// rolling restart, also beside one that is stuck.
+Result<void> put_repairs_in_force(ServerRemote& target, bool asks_first) {
+    QUORATE_TRY(
+        change_without_restart(target, {.values = {{"repairs", asks_first ? "ask" : "auto"}}}));
+    const auto lags = [&](const MemberReport& member) {
+        return member.agent && member.agent->asks_first != asks_first;
+    };
+    const bool is_in_force = Polling(target, seconds(30)).until([&] {
+        const auto status = target.status();
+        return status && std::ranges::none_of(status->members, lags);
+    });
+    if (is_in_force) return {};
+    return failure_of(FailureCause::timed_out,
+                      "repairs was changed, but not every agent has read that yet; see " +
+                          target.command("status"));
 }
 
 Result<Outcome> set_settings(const SetArguments& arguments) {
@@ -199,7 +240,11 @@ Result<Outcome> set_settings(const SetArguments& arguments) {
     const auto after = QUORATE_TRY(as_input(check_change(layout, before, change)));
     const std::string title = title_of_change(change);
     const auto target = std::make_unique<ServerRemote>(layout);
-    if (is_rolling || needs_restart(before.choices, after.choices)) {
+    QUORATE_TRY(check_builds_know(*target, before.choices, after.choices));
+    if (after.choices.policy.asks_first != before.choices.policy.asks_first)
+        QUORATE_TRY(put_repairs_in_force(*target, after.choices.policy.asks_first));
+    const bool only_sets_repairs = change.values.size() == 1 && change.values.contains("repairs");
+    if ((is_rolling && !only_sets_repairs) || needs_restart(before.choices, after.choices)) {
         QUORATE_TRY(roll_out(*target, {new_operation_id(), title, change}, arguments.timeout));
         return changed();
     }

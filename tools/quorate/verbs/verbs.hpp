@@ -16,6 +16,8 @@ void add_usage_also_of_any_etcd(const Verb& program, NewLocator new_locator);
 void add_history(const Verb& program, NewLocator new_locator);
 void add_history_also_of_any_etcd(const Verb& program, NewLocator new_locator);
 void add_abort(const Verb& program, NewLocator new_locator);
+void add_repair(const Verb& program, NewLocator new_locator);
+void add_maintenance(const Verb& program, NewLocator new_locator);
 void add_log(const Verb& program, NewLocator new_locator);
 void add_certificates(const Verb& program, NewLocator new_locator);
 void add_lock_out_of_servers(const Verb& program, NewLocator new_locator);
