@@ -56,6 +56,7 @@ nav:
       - Change:
           - docs/settings.md
           - docs/maintenance.md
+          - docs/approvals.md
           - docs/servers/upgrade.md
           - docs/upgrade-quorate.md
           - docs/certificates.md
