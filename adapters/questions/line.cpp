@@ -67,6 +67,8 @@ template Result<Request::Answer> ask(Line&, const Request&);
 template Result<Cancel::Answer> ask(Line&, const Cancel&);
 template Result<RecoveryPlan::Answer> ask(Line&, const RecoveryPlan&);
 template Result<Approve::Answer> ask(Line&, const Approve&);
+template Result<AllowRepair::Answer> ask(Line&, const AllowRepair&);
+template Result<RequestMaintenance::Answer> ask(Line&, const RequestMaintenance&);
 template Result<DecisionsAfter::Answer> ask(Line&, const DecisionsAfter&);
 
 std::string reply_with(const Failure& failure) {

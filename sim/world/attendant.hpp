@@ -1,4 +1,4 @@
-// The person who approves repairs and begins maintenances, and the checks that the agents obey
+// The person that approves repairs and begins maintenances, and the checks that the agents obey
 // (S31, S32). The checks use only what this person has done, and none of the core's holds.
 #pragma once
 

@@ -165,6 +165,22 @@ TEST_F(Promise, APlannedRestartWaitsUntilTheQuorumCanSpareTheMember) {
     EXPECT_EQ(await_end(3), OperationStage::done);
 }
 
+// README: With [`repairs=ask`]
+TEST_F(Promise, ARepairWaitsForItsApproval) {
+    const std::string id = form({}, 1).member_id(2);
+    must({"set", "repairs=ask"});
+    destroy({2});
+    nlohmann::json repairs;
+    cluster().await("a repair that waits", [&] {
+        repairs = json_of({"repair", "plan"})["repairs"];
+        return !repairs.empty();
+    });
+    EXPECT_TRUE(writer().goes_on(100));
+    EXPECT_EQ(cluster().member_id(2), id);
+    must({"repair", "apply", "--approve", repairs[0]["id"]});
+    EXPECT_NE(cluster().member_id(2), id);
+}
+
 // README: A forced rebuild needs your approval
 TEST_F(Promise, ARebuildWaitsForItsTokenAndRepeatsNoRevision) {
     form();

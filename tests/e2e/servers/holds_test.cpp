@@ -17,7 +17,7 @@ class HeldServers : public Servers {
         return status(at('a')).value("waiting_repairs", nlohmann::json::array());
     }
 
-    // The server is told that it has a unit, whose stop may wait.
+    // Under systemd, the server gives its agent this variable.
     void start_as_unit(Machine& machine) { machine.start({}, {"env", "QUORATE_STOP_WAITS=1"}); }
     void restart_as_unit(Machine& machine) {
         machine.server().stop(SIGTERM);
@@ -26,7 +26,9 @@ class HeldServers : public Servers {
     }
 };
 
-TEST_F(HeldServers, RepairALostDiskOnlyAfterItsApproval) {
+using LongHeldServers = HeldServers;
+
+TEST_F(LongHeldServers, RepairALostDiskOnlyAfterItsApproval) {
     form(3);
     const pid_t etcd = at('a').etcd_pid();
     at('a').must({"set", "repairs=ask"});
