@@ -32,6 +32,7 @@ nav:
   - Install:
       - On servers:
           - docs/servers/run.md
+          - docs/servers/ansible.md
           - docs/servers/clients.md
           - docs/servers/k3s.md
           - docs/servers/patroni.md
@@ -93,6 +94,7 @@ nav:
       - docs/reference/objects.md
       - docs/reference/files.md
       - docs/reference/status.md
+      - docs/reference/metrics.md
       - docs/reference/restore.md
       - docs/reference/migration.md
       - docs/reference/etcd-releases.md

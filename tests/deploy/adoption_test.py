@@ -491,6 +491,7 @@ class PlainCluster(WithOwnersEtcd):
         self.adopt()
         self.a.must("etcdctl snapshot save /root/saved")
         self.etcdctl("put greeting overwritten")
+        self.a.must("quorate set stop_wait=0s")
         for server in self.servers:
             server.must("systemctl stop etcd")
         for server in self.servers:

@@ -412,7 +412,7 @@ class InstalledServers(WithMachines):
             server.must("install -d -o quorate /srv/store")
         self.a.must("quorate backup create file:///srv/store")
         for server in self.servers:
-            server.must("systemctl stop quorate; find /var/lib/quorate -mindepth 1 -delete")
+            server.must("quorate down; find /var/lib/quorate -mindepth 1 -delete")
         forget, found = commands_in("docs/runbooks/all-data-lost.md", "## On servers")
         found = found.replace("STORE", "file:///srv/store")
         for astray in ("quorate up --detach", found, "quorate status", "quorate server leave --alone"):

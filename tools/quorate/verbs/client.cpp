@@ -354,14 +354,14 @@ Result<Outcome> add_named_client(const ClientArguments& arguments) {
     const std::string settings = program.settings(grant.user, access);
     std::cout << settings << std::flush;
     // A script may take the last line of the text for the program's flags.
-    return Outcome{has_changed,
-                   "client " + arguments.name + " is set up",
-                   {{"client", arguments.name},
-                    {"user", grant.user},
-                    {"directory", access.directory.string()},
-                    {"endpoints", access.endpoints},
-                    {"settings", settings}},
-                   true};
+    return Outcome{.has_changed = has_changed,
+                   .message = "client " + arguments.name + " is set up",
+                   .fields = {{"client", arguments.name},
+                              {"user", grant.user},
+                              {"directory", access.directory.string()},
+                              {"endpoints", access.endpoints},
+                              {"settings", settings}},
+                   .is_message_only_in_json = true};
 }
 
 std::string rights_in_list(const ClusterRights& all, const std::string& user) {
