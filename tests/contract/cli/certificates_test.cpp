@@ -82,7 +82,7 @@ TEST_F(CertificateVerbs, TheCaIsReplacedInTwoSteps) {
     EXPECT_TRUE(pki::ensure_pki(pki, {"localhost"}));
 }
 
-TEST_F(CertificateVerbs, TheSecondStepAloneSaysWhomItWouldCutOff) {
+TEST_F(CertificateVerbs, TheSecondStepAloneNamesTheClientsThatItWouldCutOff) {
     make(0);
     const std::string before = test::text_of(pki / "ca.crt");
     const Ran finished = quorate({"rotate", "--ca", "--finish"});
