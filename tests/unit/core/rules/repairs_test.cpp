@@ -250,6 +250,7 @@ TEST(Maintenance, NoOtherStopCountsOnItsVote) {
 State stopping_for(Span waited, RestartPhase phase = RestartPhase::waiting) {
     State agent = state();
     silent(agent, 2, waited);
+    agent.facts.probes[Ordinal{2}].healthy_since = now - waited;
     agent.facts.stop_is_deferred = true;
     agent.facts.stop_limit = {now - waited, minutes(3)};
     agent.restart = {phase, now - waited, {}, false, {}};
