@@ -219,7 +219,7 @@ class GuaranteesDoc(Folder):
     def setUp(self):
         super().setUp()
         self.tool = load_tool("guarantees-doc")
-        for name in ("sim/report", "sim/oracles", "sim/run", "core", "docs"):
+        for name in ("sim/report", "sim/oracles", "sim/run", "sim/world", "core", "docs"):
             shutil.copytree(ROOT / name, self.folder / name)
 
     def change(self, name, old, new):

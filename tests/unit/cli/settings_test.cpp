@@ -81,6 +81,7 @@ TEST(Keys, EachSetsOneFieldAndReadsBack) {
                                   : key.key == "quota"             ? "4GiB"
                                   : key.key == "slowest_rate"      ? "3MiB"
                                   : key.key == "compaction"        ? "off"
+                                  : key.key == "repairs"           ? "ask"
                                   : key.key == "local_backup"      ? "off"
                                   : key.key == "metrics_address"   ? "0.0.0.0"
                                   : key.key == "backup_store"      ? "file:///backup"
