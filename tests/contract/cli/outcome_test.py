@@ -78,6 +78,7 @@ class Repeated(WithPrograms):
 
     def test_a_command_changes_something_only_the_first_time(self):
         self.addCleanup(self.attempt, "down", "--dir", self.here / "cluster")
+        (self.here / "store").mkdir()
         store = f"file://{self.here}/store"
         up = ["up", "--detach", "--replicas", "1", "--port-base", str(free_port())]
         self.assert_changes_once(*up)

@@ -452,6 +452,7 @@ TEST_F(KubectlQuorate, WhatWouldLoseItsDataIsNotPaused) {
 // No pod runs, so only the Secret is replaced.
 TEST_F(KubectlQuorate, AnAuthorityIsReplacedInItsSecretOnceClientsHaveTheNewOne) {
     make_statefulset("one");
+    must_kubectl({"create", "configmap", "one-config"});
     must_kubectl({"scale", "statefulset", "one", "--replicas", "0"});
     const quorate::test::TempDir home;
     const auto client = shared_server().client();
