@@ -34,6 +34,7 @@ Result<std::string> first_line_of_pipe(const std::filesystem::path& file) {
     std::string line;
     while (!line.ends_with('\n')) {
         char letter = 0;
+        // NOLINTNEXTLINE(clang-analyzer-unix.BlockInCriticalSection): a pipe gives its line once.
         const ssize_t size = ::read(pipe.get(), &letter, 1);
         if (size == 0) break;
         if (size > 0)

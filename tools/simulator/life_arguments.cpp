@@ -82,8 +82,7 @@ void LifeArguments::add_options(const Verb& verb) {
     verb.add_flag("--growing", grows, "a client that never compacts writes in every life");
     verb.add_flag("--idle", idles, "clients never write, or stop before the faults end");
     verb.add_flag("--vcluster", is_in_vcluster, "pods have 15 s to end, as in vCluster");
-    verb.add_flag("--asking", asks_first,
-                  "repairs wait for approvals, and there are maintenances");
+    verb.add_flag("--asking", asks_first, "repairs wait for approvals, and there are maintenances");
 }
 
 unsigned processors() { return std::max(1U, std::thread::hardware_concurrency()); }

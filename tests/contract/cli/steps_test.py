@@ -24,8 +24,8 @@ STEP = re.compile(r"(?<![\w/.-])(kubectl quorate|quorate)((?: (?!kubectl |quorat
 # Remote::command() puts the program of the place before such words.
 STEP_OF_A_PLACE = re.compile(r'\bcommand\(\s*"([a-z][^"]*)"(?:,\s*"( --[^"]*)")?')
 # After these words, "quorate" is the subject or a name, and no command.
-PROSE = {"agent", "and", "calls", "cluster", "in", "is", "local", "manages", "manifest", "object", "peer", "runs", "sends",
-         "starts", "was"}
+PROSE = {"agent", "and", "calls", "cluster", "in", "is", "local", "manages", "manifest", "object", "peer", "runs",
+         "sends", "starts", "was"}
 # In "quorate backup enable takes --encrypt-to", the option is still that of the command.
 LINKS = {"takes", "with"}
 
@@ -59,7 +59,8 @@ def fault_in_step(program, step):
     while words and re.fullmatch("[a-z][a-z-]*", words[0]) and help_of(program, *path, words[0]):
         path.append(words.pop(0))
     if not path:
-        return f"has no command {words[0]}" if words[0].islower() and words[0][0] != "-" and words[0] not in PROSE else None
+        is_command = words[0].islower() and words[0][0] != "-" and words[0] not in PROSE
+        return f"has no command {words[0]}" if is_command else None
     if words and re.fullmatch("[a-z-]+", words[0]) and words[0][0] != "-" and " COMMAND" in help_of(program, *path):
         return None if words[0] in PROSE else f"has no command {words[0]} below {path[-1]}"
     for before, word in zip(["", *words], words, strict=False):

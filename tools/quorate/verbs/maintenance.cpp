@@ -34,7 +34,8 @@ Result<std::optional<Replica>> replica_to_maintain(const Remote& target,
         std::erase_if(found, [&](const Replica& one) { return !target.is_here(one.ordinal); });
         return found.size() == 1 ? std::optional(found.front()) : std::nullopt;
     }
-    TargetArguments by_name = arguments;
+    const TargetArguments& of_target = arguments;
+    TargetArguments by_name = of_target;
     by_name.replica = arguments.name;
     if (const auto chosen = chosen_replicas(target, by_name); !chosen.empty())
         return std::optional(chosen.front());
@@ -82,13 +83,13 @@ bool replica_leads(const ClusterStatus& status, Ordinal replica) {
 Result<Outcome> begin_maintenance(const MaintenanceArguments& arguments) {
     if (!arguments.lasts.is_given())
         return bad_input("a maintenance needs an end; add its length, such as --for 30m");
-    const Span lasts = arguments.lasts;
+    const Span lasts{arguments.lasts.us};
     if (lasts < seconds(1) || lasts > maintenance_max)
         return bad_input("--for: a maintenance lasts from 1s to 7d");
     const auto target = QUORATE_TRY(find_remote(arguments, Needs::agents));
     const auto replica = QUORATE_TRY(replica_to_maintain(*target, arguments));
     if (!replica) return bad_input("name the replica; there are " + words_for(target->replicas()));
-    QUORATE_TRY(request_maintenance(*target, {replica->ordinal, lasts}, arguments.waits));
+    QUORATE_TRY(request_maintenance(*target, {replica->ordinal, lasts}, Span{arguments.waits.us}));
 
     const std::string to_end = target->command("maintenance end", " " + word_for_replica(*replica));
     std::optional<Maintenance> running;

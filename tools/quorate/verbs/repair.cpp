@@ -144,7 +144,7 @@ Result<Outcome> apply_repair(const RepairArguments& arguments) {
     QUORATE_TRY(pass_approval_on(*target, repair->approval));
     std::cout << "approved: for " << subject_of_repair(repair->approval) << ", Quorate will "
               << steps_in_words(*repair) << std::endl;
-    return watch_repair(*target, repair->approval, arguments.timeout);
+    return watch_repair(*target, repair->approval, Span{arguments.timeout.us});
 }
 
 }  // namespace
