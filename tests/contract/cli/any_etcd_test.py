@@ -166,13 +166,15 @@ class OrdinaryInput(WithEtcd):
         (member,) = self.cluster("a")
         for words in (("user", "add", "root:secret"), ("user", "grant-role", "root", "root"), ("auth", "enable")):
             member.etcdctl(*words)
-        done = attempt(QUORATE, "check", "--endpoint", member.address, "--user", "root", "--password-file", "/dev/stdin",
+        done = attempt(QUORATE, "check", "--endpoint", member.address, "--user", "root",
+                       "--password-file", "/dev/stdin",
                        input="\ufeffsecret\r\n", encoding="utf-8")
         self.assertIn(done.returncode, (0, FINDINGS), done.stderr)
 
     def test_certificates_on_p384_work_with_tls_1_2(self):
         keys, address = self.folder("keys"), self.reserve_address()
-        run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-384", "-nodes", "-subj", "/CN=etcd",
+        run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-384", "-nodes",
+            "-subj", "/CN=etcd",
             "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", keys / "client.key", "-out", keys / "client.crt")
         crt, key = shutil.copy(keys / "client.crt", keys / "ca.crt"), keys / "client.key"
         # An etcd without this flag speaks only TLS 1.2.

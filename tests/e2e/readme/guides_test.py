@@ -34,7 +34,8 @@ TOUR = {
     "docs/approvals.md": ["quorate wait --timeout 5m", "quorate set repairs=ask",
                           "mv quorate-data/server-2 lost && rm -r lost",
                           "until quorate repair plan | grep -q approve; do sleep 1; done"],
-    "docs/runbooks/lost-majority.md": ["quorate set repairs=auto", "quorate wait --timeout 5m", "mkdir lost && mv quorate-data/server-[12] lost && rm -r lost"],
+    "docs/runbooks/lost-majority.md": ["quorate set repairs=auto", "quorate wait --timeout 5m",
+                                       "mkdir lost && mv quorate-data/server-[12] lost && rm -r lost"],
     "docs/restore.md": ["quorate wait --timeout 5m", "quorate backup disable", "quorate backup create",
                         "etcdctl del greeting", "etcdctl put /app/a 3"],
 }
