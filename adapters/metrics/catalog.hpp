@@ -69,7 +69,7 @@ inline constexpr Metric catalog[] = {
 // The name of a metric. A name that the table lacks does not compile.
 class Listed {
   public:
-    consteval Listed(const char* name)  // NOLINT(google-explicit-constructor)
+    consteval Listed(const char* name)  // NOLINT(google-explicit-constructor): takes literals
         : row_(*std::ranges::find(catalog, std::string_view(name), &Metric::name)) {}
 
     std::string name() const { return std::string(row_.name); }
