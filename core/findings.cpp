@@ -491,7 +491,8 @@ std::optional<Finding> of_maintenance(const State& state) {
                    .doing = "holds its repairs back until the maintenance ends",
                    .next_step = {"when the work is done, run",
                                  StepAction{.kind = ActionKind::run_verb,
-                                            .arguments = {"maintenance", "end"}}},
+                                            .arguments = {"maintenance", "end",
+                                                          std::to_string(replica.value)}}},
                    .holds_repair = true};
 }
 

@@ -69,9 +69,10 @@ TEST_F(HeldServers, KeepTheirMemberWhileItsDiskIsChanged) {
     ASSERT_EQ(run({"cp", "-a", old_disk, at('a').dir()}).status, 0);
     await("the status names the maintenance",
           [&] { return at('b').quorate({"status"}).out.contains("it is in maintenance"); });
+    EXPECT_THAT(at('b').quorate({"status"}).out, HasSubstr("maintenance end 0"));
     at('a').start();
     await_steady("abc");
-    EXPECT_THAT(at('a').must({"maintenance", "end"}), HasSubstr("has ended"));
+    EXPECT_THAT(at('b').must({"maintenance", "end", "0"}), HasSubstr("has ended"));
     EXPECT_EQ(member_id(at('b'), "a"), member);
     expect_no_write_lost();
 }
