@@ -28,12 +28,18 @@ bool record_cannot_be_changed(const State& state) {
 bool request_is_new(const State& state) {
     return state.facts.repairs.requested_at != state.maintenance.request_at;
 }
+// A maintenance has no effect after its time, so a write that has failed is repeated slowly (S21).
+bool last_write_is_recent(const State& state) {
+    const Instant retry_at = state.maintenance.retry_at;
+    return retry_at != Instant{} &&
+           state.now < retry_at + state.facts.settings.policy.quorum_lost_after;
+}
 // An agent whose clock is ahead would end the maintenance for all. So the replica's own agent goes
 // first, and the others leave it time.
 bool maintenance_is_over(const State& state) {
     const Facts& facts = state.facts;
     if (!facts.record || !facts.record->maintenance || record_cannot_be_changed(state) ||
-        facts.stop_requested)
+        facts.stop_requested || last_write_is_recent(state))
         return false;
     const Maintenance& maintenance = *facts.record->maintenance;
     if (facts.desired->removes(maintenance.replica)) return true;

@@ -219,6 +219,12 @@ TEST(Maintenance, IsTakenOutOfTheRecordAfterItsTime) {
     EXPECT_EQ("Z32 WriteRecord", decided(turn_maintenance(in_maintenance(state(1), 1, Span{}))));
 }
 
+TEST(Maintenance, IsNotTakenOutAgainRightAfterAWriteThatFailed) {
+    State agent = in_maintenance(state(1), 1, Span{});
+    agent.maintenance.retry_at = now - seconds(1);
+    EXPECT_FALSE(turn_maintenance(agent));
+}
+
 TEST(Maintenance, EndsInTimeForAnAgentWhoseClockIsBehind) {
     State agent = in_maintenance(state(), 1, hours(24));
     agent.facts.repairs.maintenance_seen_at = now - minutes(30);
