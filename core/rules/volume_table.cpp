@@ -252,7 +252,17 @@ bool belongs_elsewhere(const State& state) { return is_copy(state.facts); }
 
 // etcd itself refused this data, or said that its member was removed.
 
-bool is_condemned(const State& state) { return state.replica.condemned && has_data(state.facts); }
+// Repeated exits show damage only while other members serve, and their cause may have ended while
+// the repair was held back. So etcd gets another start on such data when the quorum needs it.
+bool data_gets_another_start(const State& state) {
+    const Facts& facts = state.facts;
+    return has_data(facts) && facts.last_exit &&
+           facts.last_exit->exit_class == ExitClass::unknown && !another_served(facts);
+}
+bool etcd_has_refused(const State& state) {
+    return state.replica.condemned && !data_gets_another_start(state);
+}
+bool is_condemned(const State& state) { return etcd_has_refused(state) && has_data(state.facts); }
 bool only_copy_is_condemned(const State& state) {
     return is_condemned(state) && is_sole_member(state.facts);
 }
@@ -267,11 +277,11 @@ bool removal_is_unrecorded(const State& state) {
 // Its etcd said so, or the record no longer gives this replica an identity.
 bool member_was_removed(const Case& volume) {
     if (is_condemned(volume)) return etcd_was_removed(volume.state().facts);
-    return !volume.state().replica.condemned && volume.recovery().id == D12;
+    return !etcd_has_refused(volume.state()) && volume.recovery().id == D12;
 }
 bool condemned_data_is_gone(const State& state) {
     const Facts& facts = state.facts;
-    if (!state.replica.condemned || is_sole_member(facts)) return false;
+    if (!etcd_has_refused(state) || is_sole_member(facts)) return false;
     const ReplicaEntry* entry = own_entry(facts);
     // A replica that is no longer desired asks once, so that the others know that its member is
     // lost.
@@ -460,7 +470,7 @@ bool learner_may_start(const Case& volume) {
     return etcd_may_start(volume) && !own_entry(volume.state().facts)->initial_cluster.empty();
 }
 bool learner_is_condemned(const Case& volume) {
-    return learner_may_start(volume) && volume.state().replica.condemned;
+    return learner_may_start(volume) && etcd_has_refused(volume.state());
 }
 bool admission_is_not_applied(const Case& volume) {
     return learner_may_start(volume) && !has_data(volume.state().facts) &&
