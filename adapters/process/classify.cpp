@@ -145,9 +145,25 @@ Match find_cause(const std::vector<std::string>& lines) {
     return {ExitClass::unknown, complaint_in(lines)};
 }
 
+// [etcd v3.6.16 membership/cluster.go RemoveMember]
+bool applies_own_removal(const std::string& line) {
+    const auto entry = parse_ordered_json(line);
+    return entry.is_object() && entry.contains("local-member-id") &&
+           entry.contains("removed-remote-peer-id") && contains(line, R"("removed member")") &&
+           entry["local-member-id"] == entry["removed-remote-peer-id"];
+}
+
+// A member that answers a probe just after it has applied its own removal panics, before it logs
+// one of kRemoved. Another start on that data would make the other members hash their content.
+bool panics_after_own_removal(const std::vector<std::string>& lines) {
+    return contains(complaint_in(lines), "failed to find local ID in cluster members") &&
+           std::ranges::any_of(lines, applies_own_removal);
+}
+
 Match find_class(const Ending& ending, const std::vector<std::string>& lines) {
     for (auto line = lines.rbegin(); line != lines.rend(); ++line)
         if (match(kRemoved, *line) != nullptr) return {ExitClass::removed, *line};
+    if (panics_after_own_removal(lines)) return {ExitClass::removed, complaint_in(lines)};
 
     const std::string last = lines.empty() ? "" : lines.back();
     // etcd handles SIGTERM and SIGINT and then raises them again; as PID 1 it exits with 0. Both
