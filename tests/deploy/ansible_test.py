@@ -15,6 +15,7 @@ import shutil
 import subprocess
 import sys
 import tempfile
+import time
 import unittest
 
 import systemd_test
@@ -31,8 +32,9 @@ PATRONI = """scope: pg
 name: {name}
 restapi: {{listen: "0.0.0.0:8008", connect_address: "{name}:8008"}}
 bootstrap:
-  dcs: {{loop_wait: 2}}
-  initdb: [no-sync]
+  # A primary that stops after its replicas has a longer log than they, and must rewind if one of them takes over.
+  dcs: {{loop_wait: 2, postgresql: {{use_pg_rewind: true}}}}
+  initdb: [no-sync, data-checksums]
   pg_hba: [host all all all trust, host replication all all trust]
 postgresql:
   listen: 0.0.0.0:5432
@@ -63,17 +65,20 @@ class WithRole(unittest.TestCase):
 
     def setUp(self):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        self.servers = [Machine(name, self.folder / name) for name in "abc"]
+        self.servers = [self.new_machine(name) for name in "abc"]
         self.a, self.b, self.c = self.servers
-        for server in self.servers:
-            self.addCleanup(server.discard)
-            server.prepare()
-            for of_apt in ("var/lib/apt/lists/partial", "var/cache/apt/archives/partial"):
-                (server.root / of_apt).mkdir(parents=True)
         self.on_all(Machine.boot)
         (self.folder / "enter").write_text(ENTER_MACHINE)
         (self.folder / "enter").chmod(0o755)
         self.variables = {"quorate_package": str(systemd_test.PACKAGE), "quorate_token": "the-same-on-all-machines"}
+
+    def new_machine(self, name):
+        machine = Machine(name, self.folder / name)
+        self.addCleanup(machine.discard)
+        machine.prepare()
+        for of_apt in ("var/lib/apt/lists/partial", "var/cache/apt/archives/partial"):
+            (machine.root / of_apt).mkdir(parents=True)
+        return machine
 
     def on_all(self, act):
         """Calls `act` with each machine, all at once."""
@@ -173,41 +178,56 @@ class Role(WithRole):
 
 
 class WithPatroni(WithRole):
-    """The role has run, and each server also has a member of one Patroni cluster, which starts at boot."""
+    """The role has run. `start_patroni` gives machines a member of one Patroni cluster, which starts at boot."""
 
     def setUp(self):
         # The Patroni of Debian 12 does not work with the etcd of the package.
         environment = pathlib.Path(shutil.which("patroni") or "/usr/bin/patroni").parents[1]
-        package = next(environment.glob("lib/python3.*/site-packages/patroni"), None)
-        if package is None:
+        self.package = next(environment.glob("lib/python3.*/site-packages/patroni"), None)
+        if self.package is None:
             self.skipTest("needs the Patroni of tools/pinned/patroni.txt in PATH")
         super().setUp()
         self.play()
-        for server in self.servers:
-            server.must("echo the-password >/root/patroni.password; install -d -o postgres /srv/pg")
+
+    def start_patroni(self, machines):
+        self.databases = machines
+        for machine in machines:
+            server = machine if machine in self.servers else self.a
+            server.must("echo the-password >/root/patroni.password")
             printed = "".join(server.must(line) for line in commands_in("docs/servers/patroni.md", "**2. "))
-            (server.root / "srv/pg/patroni.yml").write_text(PATRONI.format(
-                name=server.name, programs=next(pathlib.Path("/usr/lib/postgresql").glob("*/bin")),
+            if machine is not server:
+                run("cp", "--archive", server.root / "var/lib/patroni-etcd", machine.root / "var/lib")
+            machine.must("install -d -o postgres /srv/pg")
+            (machine.root / "srv/pg/patroni.yml").write_text(PATRONI.format(
+                name=machine.name, programs=next(pathlib.Path("/usr/lib/postgresql").glob("*/bin")),
                 etcd=re.search(r"^etcd3:(\n  .*)+", printed, re.MULTILINE).group()))
-            (server.root / "etc/systemd/system/pg.service").write_text(PATRONI_UNIT)
-            shutil.copytree(package, server.root / "srv/python/patroni")
-        self.on_all(lambda server: server.must("systemctl enable --now pg"))
+            (machine.root / "etc/systemd/system/pg.service").write_text(PATRONI_UNIT)
+            shutil.copytree(self.package, machine.root / "srv/python/patroni")
+        for machine in machines:
+            machine.must("systemctl enable --now pg")
         self.await_primary()
 
+    def patroni_log(self):
+        return "".join(machine.must("journalctl --unit pg --output cat") for machine in self.databases)
+
     def await_primary(self):
-        """Returns its name once the other two members follow it."""
-        def primary():
-            answer = self.a.attempt("curl --silent --fail http://a:8008/cluster").stdout
-            members = json.loads(answer or "{}").get("members", [])
-            if sorted(one["state"] for one in members) != ["running", "streaming", "streaming"]:
-                return None
-            return next((one["name"] for one in members if one["role"] == "leader"), None)
-        return until("a primary with two replicas", primary)
+        """Returns when all other members follow the primary."""
+        def all_follow():
+            first = self.databases[0]
+            answer = first.attempt(f"curl --silent --fail http://{first.name}:8008/cluster").stdout
+            states = sorted((one["role"], one["state"]) for one in json.loads(answer or "{}").get("members", []))
+            return states == [("leader", "running")] + [("replica", "streaming")] * (len(self.databases) - 1)
+        try:
+            until("a primary with its replicas", all_follow)
+        except AssertionError as error:
+            error.add_note(self.patroni_log())
+            raise
 
     def sql(self, statement):
         """On the primary, whichever that is."""
-        hosts = ",".join(ADDRESSES[server.name] for server in self.servers)
-        return self.a.attempt(f"psql 'host={hosts} user=postgres target_session_attrs=read-write' -Atc '{statement}'")
+        hosts = ",".join(ADDRESSES[machine.name] for machine in self.databases)
+        connection = f"host={hosts} user=postgres target_session_attrs=read-write"
+        return self.databases[0].attempt(f"psql '{connection}' -Atc '{statement}'")
 
     @staticmethod
     def reboot(server):
@@ -215,13 +235,52 @@ class WithPatroni(WithRole):
         server.boot()
 
 
-class Reboots(WithPatroni):
+class PatroniBesideEtcd(WithPatroni):
     def test_patroni_and_its_data_return_after_all_machines_reboot_at_once(self):
+        self.start_patroni(self.servers)
         self.assertEqual(self.sql("create table kept as select 42").returncode, 0)
         self.on_all(self.reboot)
         self.await_primary()
         until("the row", lambda: self.sql("select * from kept").stdout == "42\n")
         self.assertEqual(self.play(), set())
+
+
+class PatroniOnAnotherMachine(WithPatroni):
+    """Patroni demotes its primary when etcd has no quorum for ten seconds. So each server stays away for longer."""
+
+    def setUp(self):
+        super().setUp()
+        database = self.new_machine("d")
+        database.boot()
+        self.start_patroni([database])
+        self.started = self.sql("select pg_postmaster_start_time()").stdout
+
+    @staticmethod
+    def reboot(server):
+        server.shut_down()
+        time.sleep(15)  # the time that its firmware takes
+        server.boot()
+
+    def assert_primary_was_kept(self):
+        self.a.must("quorate wait --for steady")
+        self.assertNotIn("demot", self.patroni_log())
+        self.assertEqual(self.sql("select pg_postmaster_start_time()").stdout, self.started)
+
+    def test_it_keeps_its_primary_while_a_script_patches_all_servers_at_once(self):
+        begin, _upgrade, _reboot, *afterwards = commands_in("docs/maintenance.md", "## Patch all servers")
+
+        def patch(server):
+            server.must(begin)
+            server.install_package()
+            self.reboot(server)
+            for line in afterwards:
+                server.must(line)
+        self.on_all(patch)
+        self.assert_primary_was_kept()
+
+    def test_it_keeps_its_primary_while_all_servers_reboot_at_once(self):
+        self.on_all(self.reboot)
+        self.assert_primary_was_kept()
 
 
 if __name__ == "__main__":
