@@ -97,12 +97,14 @@ nlohmann::json json_of_success(const JsonRun& run) {
     return json;
 }
 
-// Only some causes promise that nothing was changed. After the others, that is not known.
+// Only some causes promise that nothing was changed, and so does a refusal that says it. After
+// other failures, that is not known.
 nlohmann::json json_of_failure(const JsonRun& run, const Result<int>& status, int code) {
     using enum FailureCause;
     const FailureCause cause = status ? other : status.error().cause;
-    const bool is_unchanged = cause == input || cause == needs_key || cause == needs_consent;
     const std::string line = run.failure.text();
+    const bool is_unchanged = cause == input || cause == needs_key || cause == needs_consent ||
+                              (cause == refusal && line.contains("; nothing was changed"));
     return {{"changed", is_unchanged ? nlohmann::json(false) : nlohmann::json()},
             {"failed", true},
             {"exit_code", code},

@@ -87,6 +87,8 @@ class Repeated(WithPrograms):
         self.assert_changes_once("set", "grace_period=40s")
         self.assert_changes_once("set", "quota=3GiB")
         self.assertEqual(self.outcome("set")["settings"]["quota"], {"from": "set", "value": "3GiB"})
+        refused = self.attempt("maintenance", "begin", "--for", "1m", "--output", "json", "--dir", "cluster")
+        self.assertIs(json.loads(refused.stdout)["changed"], False, refused.stdout)
         self.assert_changes_once("backup", "enable", store)
         self.assert_changes_once("backup", "disable")
         self.outcome("backup", "create", store)

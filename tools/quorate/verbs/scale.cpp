@@ -66,7 +66,10 @@ Result<Outcome> scale(const ScaleArguments& arguments) {
                         "; see " + target.command("status")};
     const LastWords words("stopped waiting; the agents go on: see " + target.command("status"));
     QUORATE_TRY(await(target, {replicas == 0 ? "paused" : "steady", replicas}, arguments.timeout));
-    return Outcome{is_new};
+    return Outcome{.has_changed = is_new,
+                   .message = replicas == 0 ? "the cluster is paused"
+                                            : "the replica count is " + std::to_string(replicas),
+                   .is_message_only_in_json = is_new};
 }
 
 }  // namespace

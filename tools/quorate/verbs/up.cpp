@@ -341,7 +341,11 @@ void add_up(const Verb& program) {
     runs_change(verb, [arguments]() -> Result<Outcome> {
         if (arguments->detach && runs_as_asked(*arguments))
             return unchanged("this cluster is running already");
-        return as_change(up(*arguments));
+        QUORATE_TRY(up(*arguments));
+        return Outcome{
+            .has_changed = true,
+            .message = arguments->detach ? "the cluster is running" : "the cluster has stopped",
+            .is_message_only_in_json = true};
     });
 }
 
