@@ -185,10 +185,12 @@ Result<void> check_arguments_and_directory(const UpArguments& arguments,
     QUORATE_TRY(must_own(layout));
     QUORATE_TRY(check_directory(layout));
     if (const auto pid = running_up(layout))
-        return refused("is in use by a running quorate up (pid " + std::to_string(*pid) +
-                           "); stop it with quorate down" + in_dir(layout) +
-                           ", or change its size with quorate scale",
-                       layout.home());
+        return refused(
+            "is in use by a running quorate up (pid " + std::to_string(*pid) +
+                "), which reads its options and quorate.yaml only at its start; stop it with "
+                "quorate down" +
+                in_dir(layout) + ", or change it with quorate set or quorate scale",
+            layout.home());
     return {};
 }
 

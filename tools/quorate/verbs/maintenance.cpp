@@ -122,8 +122,11 @@ Result<Outcome> end_maintenance(const MaintenanceArguments& arguments) {
     if (!status.maintenance) return unchanged("no replica is in maintenance");
     const Ordinal maintained = status.maintenance->replica;
     const std::string name = with_names(named({maintained}));
-    if (replica && replica->ordinal != maintained)
-        return unchanged(replica->name + " is not in maintenance, but " + name + " is");
+    if (replica && replica->ordinal != maintained) {
+        warn(name + " is in maintenance; to end that, run " +
+             target->command("maintenance end", " " + std::to_string(maintained.value)));
+        return unchanged(replica->name + " is not in maintenance");
+    }
     QUORATE_TRY(request_maintenance(*target, {maintained, Span{}}, Span{}));
     return changed("the maintenance of " + name + " has ended").with("replica", maintained.value);
 }
