@@ -260,8 +260,9 @@ std::vector<KeyText> keys_of(const Choices& choices) {
 Result<void> set(Choices& choices, std::string_view name, const std::string& value) {
     for (const Key& key : keys)
         if (name == key.name)
-            return with_field(choices, key,
-                              [&](auto& field) -> Result<void> { return put(field, key, value); });
+            return with_field(choices, key, [&](auto& field) -> Result<void> {
+                return put(field, key, std::string(trimmed(value)));
+            });
     std::vector<std::string> known;
     for (const Key& key : keys)
         known.emplace_back(key.name);

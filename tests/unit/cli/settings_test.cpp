@@ -103,6 +103,13 @@ TEST(Keys, EachSetsOneFieldAndReadsBack) {
     }
 }
 
+TEST(Keys, AValueMayEndWithTheCarriageReturnOfAScriptFromWindows) {
+    Choices clean, typed;
+    ASSERT_EQ(why(set(clean, "repairs", "ask")), "");
+    EXPECT_EQ(why(set(typed, "repairs", "ask\r")), "");
+    EXPECT_EQ(typed, clean);
+}
+
 TEST(Keys, AnUnknownOneIsRefusedWithTheNearest) {
     Choices choices;
     const std::string text = why(set(choices, "probe_perod=1s"));
