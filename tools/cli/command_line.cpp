@@ -25,13 +25,13 @@ constexpr std::pair<const char*, const char*> value_names[] = {
     {"DIR", " --dir --config-dir --cert-dir --data --spool --workplace --failures "},
     {"FILE",
      " --token-file --password-file --identity --cacert --cert --cert-key --hosts-file "
-     "--snapshot-file --report --kubeconfig --tape --scenario --waivers "},
+     "--snapshot-file --report --kubeconfig --tape --scenario --waivers --cluster-identity "},
     {"N|N..N", " --diff "},
     {"PATH", " --to --journal --kubectl "},
     {"RELEASE|PATH", " --etcd --through "},
     {"NAME",
      " --name --unit --user --group --cluster --context --namespace --as --as-group "
-     "--statefulset --kube-namespace --tls-san "},
+     "--statefulset --kube-namespace --tls-san --cut-off --etcd-user "},
     {"URL", " --server --endpoint --datastore-endpoint "},
     {"ADDRESS", " --bind --advertise --metrics "},
     {"TOKEN", " --token "},
@@ -57,6 +57,7 @@ std::string in_capitals(std::string word) {
 std::string value_name_of(const std::string& option, const std::string& type) {
     if (type.starts_with("INT") || type.starts_with("UINT") || type.starts_with("FLOAT"))
         return "N";
+    if (type.starts_with("DURATION")) return "DURATION";
     for (const auto& [value, options] : value_names)
         if (std::string_view(options).find(" " + option + " ") != std::string_view::npos)
             return value;
@@ -445,6 +446,7 @@ Option Verb::add_option(const std::string& name, Duration& value, const std::str
                 bad_input("\"" + text + "\" is not a duration such as 500ms, 60s or 2m", name);
     };
     return Option(*app_->add_option_function<std::string>(name, take, help)
+                       ->type_name("DURATION")
                        ->check(refuse_empty)
                        ->default_function([&value] { return value.text; }));
 }
