@@ -3,8 +3,8 @@
 
 usage: prometheus_test.py ROOT QUORATE [CASE...]
 
-Prometheus evaluates the alerts twice: as packaged, and with each `for` cut to a few seconds, so that an alert fires
-soon after its fault. alerts_test.py checks the packaged durations.
+Prometheus evaluates the alerts twice: as packaged, and with each `for` and each age cut to seconds, so that an alert
+fires soon after its fault. alerts_test.py checks the packaged durations.
 """
 
 import json
@@ -48,7 +48,7 @@ class Monitored(systemd_test.WithMachines):
         folder = self.d.root / "root"
         (folder / "quorate-alerts.yaml").write_text(packaged)
         hasty = re.sub(r"for: \w+\n", "for: 2s\n", packaged).replace("severity:", "hasty: 'yes'\n          severity:")
-        (folder / "hasty.yaml").write_text(hasty)
+        (folder / "hasty.yaml").write_text(re.sub(r"(>|<=) (300|3600)\b", r"\1 30", hasty))
         of_the_manual = textwrap.dedent(re.search(r"    rule_files:\n(?:    .*\n)+", (ROOT / PAGE).read_text())[0])
         # A scrape may take only as long as its interval, and a server waits 5 s for an agent that hangs.
         (folder / "prometheus.yml").write_text("global: {scrape_interval: 6s, evaluation_interval: 1s}\n" +
@@ -81,7 +81,6 @@ class Monitored(systemd_test.WithMachines):
         self.await_alert("QuorateAgentDown", 'instance="c:2381"')
         self.c.cut_power()
         self.await_alert("QuorateReplicasMissing")
-        self.await_alert("QuorateClaimFails")
         self.assertEqual(self.health(), DEGRADED)
         self.await_line("warning", "Problem: .*server c")
 
@@ -89,6 +88,7 @@ class Monitored(systemd_test.WithMachines):
         self.await_alert("QuorateQuorumLost")
         self.await_alert("QuorateMemberNotReady", 'instance="a:2381"')
         self.await_alert("QuorateParked")
+        self.await_alert("QuoratePeersSilent")
         self.assertEqual(self.health(), DOWN)
         self.await_line("err", "QuorumLost: ")
 
@@ -113,13 +113,37 @@ class Monitored(systemd_test.WithMachines):
             until("the exit", lambda exits=exits: self.query(f'quorate_etcd_exits{{instance="c:2381"}} >= {exits}'))
         self.await_alert("QuorateEtcdKeepsExiting", 'instance="c:2381"')
         self.await_alert("QuorateBackupFailing")
+        self.await_alert("QuorateBackupBehind")
+        self.await_alert("QuorateBackupUnproven")
         self.await_line("warning", "Problem: .*backup", self.servers)
         self.store.chmod(0o777)
 
         self.d.must("head --bytes 1000000 /dev/zero | tr '\\0' x >/root/value")
-        for key in range(15):
-            self.etcdctl(f"put key-{key} </root/value")
+        for key in range(15):  # etcd may refuse the last ones
+            self.d.attempt(f"{self.client_settings}\netcdctl put key-{key} </root/value")
         self.await_alert("QuorateDatabaseNearlyFull")
+
+    def test_a_firewall_closes_and_a_repair_waits_and_hangs(self):
+        self.a.must("quorate set repairs=ask")
+        with self.c.closed_port(2380):
+            self.await_alert("QuorateClaimFails", 'claim="one-may-fail"')
+            etcd = self.c.pid_of("etcd")
+            self.c.must(f"mv /var/lib/quorate/replica-2/etcd /root/lost; kill -KILL {etcd}")
+            self.await_alert("QuorateRepairWaiting")
+            self.a.must("quorate set repairs=auto")
+            self.await_alert("QuorateChangeTakesLong")
+
+    def test_snapshots_shrink_and_then_stay_away(self):
+        self.d.must("head --bytes 1000000 /dev/urandom >/root/value")
+        self.etcdctl("put large </root/value")
+        self.a.must("quorate backup enable file:///srv/backup --snapshots-only --schedule 10s")
+        until("a large snapshot", lambda: self.query("quorate_backup_snapshot_bytes > 500000"))
+        revision = json.loads(self.etcdctl("del large --write-out json"))["header"]["revision"]
+        self.etcdctl("put greeting again")
+        self.a.must(f"sudo -u quorate sh -c '. /var/lib/quorate/client.env; etcdctl compact {revision + 1} --physical'")
+        self.await_alert("QuorateBackupShrank")
+        self.store.chmod(0)
+        self.await_alert("QuorateSnapshotOverdue")
 
     def await_data_in_each_panel(self):
         """As Grafana asks, whose variable `namespace` is empty if no series has that label."""
