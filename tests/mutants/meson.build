@@ -16,7 +16,7 @@ mutated_core = [
   'core/consensus/acceptor.cpp', 'core/consensus/change.cpp', 'core/consensus/participant.cpp',
   'core/consensus/key_list.cpp', 'core/consensus/lock_out.cpp', 'core/consensus/roster.cpp',
   'core/rules/damage.cpp', 'core/server/sending.cpp', 'core/server/standing.cpp',
-  'core/rules/server_adoption.cpp', 'core/rules/kubeadm_node.cpp', 'core/rules/admission.cpp']
+  'core/rules/server_adoption.cpp', 'core/rules/kubeadm_node.cpp', 'core/rules/admission.cpp', 'core/rules/repairs.cpp']
 mutated_sim = [
   'sim/faults/episodes.cpp', 'sim/faults/weather.cpp', 'sim/oracles/commands.cpp', 'sim/oracles/contents.cpp', 'sim/oracles/detection.cpp', 'sim/oracles/identities.cpp',
   'sim/oracles/intents.cpp', 'sim/oracles/knowledge.cpp', 'sim/oracles/oracles.cpp', 'sim/oracles/peace.cpp', 'sim/ports/journal.cpp', 'sim/run/conclude.cpp',
@@ -63,6 +63,7 @@ core_mutated = static_library('core_mutated', core_copies,
   '../../core/rules/found_etcd.cpp', '../../core/rules/adoption.cpp',
   '../../core/rules/pod_adoption.cpp', '../../core/rules/membership_repair.cpp', '../../core/rules/former_data.cpp',
   '../../core/rules/slow_disks.cpp', '../../core/rules/backup/kube_keys.cpp', '../../core/rules/approval.cpp',
+  '../../core/rules/maintenance.cpp',
   '../../core/rules/recovery_table.cpp',  # last: not in one group with the table of volumes
   include_directories: root, override_options: in_eights, build_by_default: false, dependencies: pure)
 lifecycles_mutated = static_library('lifecycles_mutated', lifecycle_copies, include_directories: root,
