@@ -1,5 +1,6 @@
 #include "adapters/agent/members.hpp"
 
+#include "adapters/etcd/peer_http.hpp"
 #include "core/base/check.hpp"
 
 namespace quorate::agent {
@@ -25,6 +26,14 @@ std::shared_ptr<etcd::Client> Members::client(Ordinal ordinal) {
         ways.client = std::move(*made);
     }
     return ways.client;
+}
+
+etcd::Answer<Done> Members::ask_to_campaign(Ordinal ordinal, const MemberStatus& follower,
+                                            Version sender, Span deadline) const {
+    const auto url = etcd::parse_url(addresses_.at(ordinal.value).peer_url);
+    QUORATE_REQUIRE(url.has_value());  // as in client()
+    return etcd::send_timeout_now(*url, keys_.peer ? keys_.peer : keys_.client, follower, sender,
+                                  deadline);
 }
 
 void Members::came_from(Ordinal ordinal, const std::string& address) {

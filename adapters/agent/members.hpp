@@ -35,6 +35,10 @@ class Members {
                                     keys_.peer);
     }
 
+    // etcd::send_timeout_now() to the member of this replica. Any thread may call.
+    etcd::Answer<Done> ask_to_campaign(Ordinal ordinal, const MemberStatus& follower,
+                                       Version sender, Span deadline) const;
+
     // The agent of this replica connected from this address and proved its identity. Any thread may
     // call.
     void came_from(Ordinal ordinal, const std::string& address);

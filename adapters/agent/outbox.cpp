@@ -6,6 +6,7 @@
 #include "adapters/agent/downgrade.hpp"
 #include "adapters/agent/etcd_command.hpp"
 #include "adapters/agent/etcd_start.hpp"
+#include "adapters/agent/failover.hpp"
 #include "adapters/agent/peers.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/lock_holders.hpp"
@@ -284,9 +285,14 @@ struct Outbox::Execute {
                     });
     }
     void operator()(const HandOver& body) const {
-        box.tasks_.run([self = &box, id = command.id, to = body.to,
+        std::optional<CrashedLeader> crashed;
+        if (const auto record = box.hooks_.record(); record && box.etcd_pid() == 0)
+            if (const ReplicaEntry* own = record->replicas.find(box.config_.self))
+                crashed = {own->member_id, box.config_.etcd_version, body.to, box.prober_.latest()};
+        box.tasks_.run([self = &box, id = command.id, to = body.to, crashed,
                         client = box.members_.client(box.config_.self)] {
-            auto outcome = answered(id, client->move_leader(to, transfer_limit));
+            auto outcome = answered(id, crashed ? hand_over_for(*crashed, self->members_)
+                                                : client->move_leader(to, transfer_limit));
             return std::function<void()>([self, outcome = std::move(outcome)] {
                 self->ended(outcome);
                 self->prober_.ask_anew();  // the stop waits for these answers

@@ -12,6 +12,7 @@
 #include "adapters/etcd/url.hpp"
 #include "core/base/ids.hpp"
 #include "core/base/instant.hpp"
+#include "core/model/members.hpp"
 
 namespace quorate::etcd {
 
@@ -34,5 +35,11 @@ struct PeerReply {
 // as long as the system's resolver takes.
 Answer<PeerReply> peer_get(const Url& url, const std::optional<Tls>& tls,
                            const PeerRequest& request, Span deadline);
+
+// Sends what a leader sends to hand over, in the name of the leader that `follower` names, and for
+// the term of `follower`. That member starts an election at once, unless it has a later term by now
+// (docs/etcd-facts.md#a-crashed-leader). `sender`: the etcd release of that leader.
+Answer<Done> send_timeout_now(const Url& url, const std::optional<Tls>& tls,
+                              const MemberStatus& follower, Version sender, Span deadline);
 
 }  // namespace quorate::etcd

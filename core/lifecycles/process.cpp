@@ -10,6 +10,7 @@
 #include "core/rules/found_etcd.hpp"
 #include "core/rules/intent.hpp"
 #include "core/rules/operations.hpp"
+#include "core/rules/quorum.hpp"
 #include "core/rules/record_edits.hpp"
 #include "core/rules/space.hpp"
 
@@ -33,6 +34,27 @@ bool etcd_is_due(const State& state) {
 }
 bool stop_is_overdue(const State& state) {
     return state.now >= state.process.retry_at && !in_flight<StopEtcd>(state);
+}
+
+// The other voters that took this replica's member for their leader when they last answered.
+std::vector<MemberId> followers_of_own_member(const Facts& facts) {
+    std::vector<MemberId> followers;
+    const ReplicaEntry* own = own_entry(facts);
+    if (own == nullptr || own->member_id == MemberId{}) return followers;
+    for (const auto& [ordinal, probe] : facts.probes)
+        if (const MemberStatus& status = probe.status;
+            ordinal != facts.settings.self && !status.learner && status.leader == own->member_id)
+            followers.push_back(status.member_id);
+    return followers;
+}
+// The evidence is that the process has ended: a silent leader is left to etcd's election. A leader
+// that stopped in good order has handed over by itself, and the others refuse a removed one.
+bool leader_has_crashed(const State& state) {
+    const Facts& facts = state.facts;
+    const MemberList* list = newest_list(facts);
+    if (!etcd_has_exited(state) || !facts.last_exit || list == nullptr) return false;
+    return facts.last_exit->exit_class != ExitClass::stopped && !etcd_was_removed(facts) &&
+           followers_of_own_member(facts).size() >= quorum(voters_of(*list).size());
 }
 
 // Then etcd's initial check has nothing to compare with. Members that start together would each
@@ -98,6 +120,20 @@ void rest(const State& state, Turn<ProcessState>& turn) {
     turn.next.retry_at = Instant{};
     note_last_line(state, turn);
 }
+void hand_over_for_crashed_leader(const State& state, Turn<ProcessState>& turn) {
+    const std::vector<MemberId> followers = followers_of_own_member(state.facts);
+    const MemberId preferred = successor_of_own_member(state);
+    turn.commands.emplace_back(
+        HandOver{std::ranges::contains(followers, preferred) ? preferred : followers.front()});
+}
+void fail_over(const State& state, Turn<ProcessState>& turn) {
+    note_exit(state, turn);
+    hand_over_for_crashed_leader(state, turn);
+}
+void fail_over_and_rest(const State& state, Turn<ProcessState>& turn) {
+    rest(state, turn);
+    hand_over_for_crashed_leader(state, turn);
+}
 
 using namespace lifecycle;
 using enum ProcessPhase;
@@ -114,8 +150,10 @@ constexpr Rule<ProcessState> rules[] = {
     {P10,  starting,    etcd_is_gone,     wait_longer,     backing_off, "etcd could not be started; waits longer before the next attempt"},
     {P06,  starting,    etcd_is_unwanted, stop_etcd,       draining,    "etcd should no longer run; stops it"},
     {P02,  starting,    etcd_serves,      forget_failures, serving,     "etcd is serving"},
+    {P13,  serving,     leader_has_crashed, fail_over,     backing_off, "etcd exited while it was the leader; asks a follower to take over at once, and waits before the next start"},
     {P04,  serving,     etcd_is_gone,     note_exit,       backing_off, "etcd exited; waits before the next start"},
     {P07,  serving,     etcd_is_unwanted, stop_etcd,       draining,    "etcd should no longer run; stops it"},
+    {P14,  draining,    leader_has_crashed, fail_over_and_rest, stopped, "etcd was killed while it was still the leader; asks a follower to take over at once"},
     {P08,  draining,    etcd_is_gone,     rest,            stopped,     "etcd has stopped"},
     {P09,  draining,    stop_is_overdue,  stop_etcd,       draining,    "etcd is still running; tries again to stop it"},
     {P05,  backing_off, etcd_is_due,      start_etcd,      starting,    "the backoff has expired; restarts etcd"}

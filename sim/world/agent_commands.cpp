@@ -412,7 +412,19 @@ struct Agent::Execute {
         if (auto no = world.cluster.move_leader(via, body.to)) return agent.answer(waiting, *no);
         done();
     }
+    // The real agent knows the follower's term from its newest probe, which the core may not have
+    // seen. It asks further followers if the first one loses; here they time out instead.
+    void hand_over_for_crashed_leader(MemberId to) const {
+        for (const auto& [ordinal, probe] : agent.state().facts.probes) {
+            const auto follower = static_cast<std::uint8_t>(ordinal.value);
+            const MemberStatus newest = world.cluster.status(follower);
+            if (newest.member_id == to && newest.leader == probe.status.leader)
+                world.cluster.send_timeout_now(agent.self_, ordinal, newest);
+        }
+        done();
+    }
     void operator()(const HandOver& body) const {
+        if (!agent.state().facts.etcd_running) return hand_over_for_crashed_leader(body.to);
         if (!world.network.connects(agent.self_, agent.self_))
             return refuse(Refusal::not_reachable, "connection refused");
         if (agent.needs_password()) return refuse(Refusal::not_possible, "permission denied");

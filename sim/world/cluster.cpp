@@ -600,6 +600,19 @@ std::optional<Refused> Cluster::move_leader(std::uint8_t via, MemberId to) {
     return std::nullopt;
 }
 
+void Cluster::send_timeout_now(std::uint8_t from, Ordinal to, const MemberStatus& follower) {
+    wake();
+    Message m;
+    m.say = Say::timeout_now;
+    m.from = from;
+    m.to = static_cast<std::uint8_t>(to.value);
+    m.from_id = follower.leader;
+    m.to_id = follower.member_id;
+    m.cluster = follower.cluster_id;
+    m.term = follower.term.value;
+    post(from, std::move(m));
+}
+
 std::optional<ContentHash> Cluster::hash_at(std::uint8_t o, Revision at_revision) const {
     const Process& p = processes_[o];
     if (!p.up()) return std::nullopt;

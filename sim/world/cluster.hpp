@@ -211,6 +211,8 @@ class Cluster : private Footing {
     std::optional<Refused> promote(std::uint8_t via, MemberId id, std::uint64_t uid);
     std::optional<Refused> remove(std::uint8_t via, MemberId id, std::uint64_t uid);
     std::optional<Refused> move_leader(std::uint8_t via, MemberId to);
+    // The agent at `from` asks a follower to campaign, in the name of a leader that has ended.
+    void send_timeout_now(std::uint8_t from, Ordinal to, const MemberStatus& follower);
     // `etcdctl member update`; false: this member accepts no requests.
     bool update(std::uint8_t via, MemberId id);
     // Raises or disarms an alarm for `id`; false: this member accepts no requests.

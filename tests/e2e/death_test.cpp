@@ -15,6 +15,33 @@ struct Death : Lifecycle {
         EXPECT_EQ(cluster().member_ids(static_cast<int>(ids.size())), ids);
         EXPECT_TRUE(writer().goes_on());
     }
+    // The message with which a leader hands over. Both its sender and its receiver log it.
+    std::size_t leader_transfers() {
+        std::size_t times = 0;
+        for (const std::uint32_t replica : {0U, 1U, 2U}) {
+            const std::string log = text_of(cluster().etcd_log(replica));
+            for (std::size_t at = 0; (at = log.find("MsgTimeoutNow", at)) != std::string::npos;
+                 ++at)
+                ++times;
+        }
+        return times;
+    }
+    // The timeout is long, so that etcd's own election does not come first on a busy machine.
+    void crash_leaders(int rounds) {
+        const auto ids = form({.set = {"election_timeout=5s"}}).member_ids(3);
+        for (int round = 0; round < rounds; ++round) {
+            const int leader = cluster().leader();
+            const std::size_t before = leader_transfers();
+            const pid_t etcd = cluster().etcd_pid(leader);
+            cluster().kill_etcd(leader);
+            cluster().await("another etcd", [&] {
+                const pid_t now = cluster().etcd_pid(leader);
+                return now != 0 && now != etcd;
+            });
+            expect_same_members(ids);
+            EXPECT_GT(leader_transfers(), before) << "round " << round;
+        }
+    }
     Cluster::Options impatient() { return {.replicas = 3, .set = {"unresponsive_after=10s"}}; }
 };
 
@@ -31,6 +58,8 @@ TEST_F(Death, AKilledEtcdIsStartedAgain) {
     }
 }
 
+TEST_F(Death, TheAgentOfACrashedLeaderHandsOverInItsName) { crash_leaders(1); }
+
 TEST_F(Death, AllKilledAtOnceComeBackWithEverything) {
     const auto ids = form().member_ids(3);
     cluster().while_dead({0, 1, 2}, [] {});
@@ -40,6 +69,8 @@ TEST_F(Death, AllKilledAtOnceComeBackWithEverything) {
 }
 
 using LongDeath = Death;
+
+TEST_F(LongDeath, EachOfTwentyCrashedLeadersHandsOver) { crash_leaders(20); }
 
 // The members get the processor only now and then, as on a machine that is far too busy. The pauses
 // grow until they are longer than a probe period.
@@ -65,16 +96,6 @@ TEST_F(LongDeath, StarvedMembersThatStillServeAreNotSuspected) {
 TEST_F(Death, AnAgentThatIsAskedToEndHandsLeadershipOver) {
     const auto ids = form({.set = {"stop_grace=20s"}}).member_ids(3);
     const int leader = cluster().leader();
-    const auto leader_transfers = [&] {
-        std::size_t times = 0;
-        for (const std::uint32_t replica : {0U, 1U, 2U}) {
-            const std::string log = text_of(cluster().etcd_log(replica));
-            for (std::size_t at = 0; (at = log.find("MsgTimeoutNow", at)) != std::string::npos;
-                 ++at)
-                ++times;
-        }
-        return times;
-    };
     const std::size_t before = leader_transfers();
     const pid_t agent = cluster().agent_pid(leader);
     cluster().signal_agent(leader, SIGTERM);

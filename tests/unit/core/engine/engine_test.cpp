@@ -54,7 +54,8 @@ using Calls = std::vector<std::string>;
 
 TEST_F(EngineTest, ACommandIsReleasedAfterItsRecordIsDurable) {
     EXPECT_EQ(take({EtcdExited{}}), Durable::yes);
-    const Calls expected = {"commit 11@1", "ReleaseLease", "ExamineDisk", "ProbeReplicas"};
+    const Calls expected = {"commit 11@1", "HandOver", "ReleaseLease", "ExamineDisk",
+                            "ProbeReplicas"};
     EXPECT_EQ(world.calls, expected);
 }
 

@@ -71,8 +71,44 @@ TEST(Process, AnEtcdThatCouldNotBeStartedIsStartedLater) {
     EXPECT_EQ("none", moved(turn_process(state))) << "it is still being started";
 }
 
+// In `in`, the member of replica 0 leads.
+State following(State state) {
+    for (auto& [ordinal, probe] : state.facts.probes)
+        probe.status.leader = state.facts.probes[Ordinal{1}].status.member_id;
+    return state;
+}
+
 TEST(Process, AnEtcdThatServedAndExitsIsStartedLater) {
-    EXPECT_EQ("P04 -> backing_off", moved(turn_process(exited(in(serving)))));
+    EXPECT_EQ("P04 -> backing_off", moved(turn_process(exited(following(in(serving))))));
+}
+
+TEST(Process, AFollowerTakesOverFromALeaderThatHasCrashed) {
+    const State state = exited(in(serving), ExitClass::killed);
+    ASSERT_EQ("P13 HandOver -> backing_off", moved(turn_process(state)));
+    EXPECT_NE(state.facts.probes.find(Ordinal{0})->status.member_id,
+              command_of<HandOver>(turn_process(state)).to);
+}
+
+TEST(Process, AFollowerTakesOverFromALeaderThatHadToBeKilled) {
+    EXPECT_EQ("P14 HandOver -> stopped",
+              moved(turn_process(exited(in(draining), ExitClass::killed))));
+}
+
+TEST(Process, NothingIsSentInTheNameOfALeaderThatIsOnlySilent) {
+    State state = in(serving);
+    state.facts.probes[Ordinal{0}].status = {};
+    EXPECT_EQ("none", moved(turn_process(state)));
+}
+
+TEST(Process, NothingIsSentInTheNameOfALeaderThatHasStoppedOrWasRemoved) {
+    for (const ExitClass why : {ExitClass::stopped, ExitClass::removed})
+        EXPECT_EQ("P04 -> backing_off", moved(turn_process(exited(in(serving), why))));
+}
+
+TEST(Process, NoFollowerIsAskedToCampaignWithoutAQuorumOfFollowers) {
+    State state = exited(in(serving));
+    state.facts.probes[Ordinal{2}].status = {};
+    EXPECT_EQ("P04 -> backing_off", moved(turn_process(state)));
 }
 
 TEST(Process, TheNextStartWaitsForItsTime) {
