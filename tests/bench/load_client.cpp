@@ -4,13 +4,16 @@
 //   load_client PKI URLS fill PREFIX MIB   puts new keys of 64 KiB
 //   load_client PKI URLS saturate          eight clients put small keys as fast as they can
 //   load_client PKI URLS trickle           one client puts a small key every 5 ms
+//   load_client PKI URLS overlap           a put begins every 10 ms at the first member, whether or
+//                                          not the last has ended; a failed put ends at "inf"
 //
-// The last two go on until their input ends. A client stays with one member, and goes to the next
+// The last three go on until their input ends. A client stays with one member, and goes to the next
 // when a request fails, as etcd's own does. Prints a line for each put: when it began and when it
 // was acknowledged, in seconds of CLOCK_MONOTONIC. Fails if no member takes a put for minutes.
 #include <poll.h>
 
 #include <chrono>
+#include <cmath>
 #include <cstdio>
 #include <cstdlib>
 #include <random>
@@ -53,6 +56,13 @@ class Writer {
         std::printf("%.6f %.6f\n", began, now_s());
     }
 
+    void put_once(const std::string& key) {
+        const double began = now_s();
+        const bool is_done =
+            std::holds_alternative<Revision>(members_.front()->put(key, "x", seconds(15)));
+        std::printf("%.6f %.6f\n", began, is_done ? now_s() : HUGE_VAL);
+    }
+
   private:
     std::vector<std::unique_ptr<etcd::Client>> members_;
     std::size_t member_;
@@ -78,6 +88,13 @@ int main(int argc, char** argv) {
     const std::vector<std::string> words(argv + 1, argv + argc);
     const bool fills = words.size() == 5 && words[2] == "fill";
     if (!fills && words.size() != 3) return 2;
+    if (words[2] == "overlap") {
+        Writer writer(words[0], words[1], 0);
+        std::vector<std::jthread> puts;
+        while (!input_ends_within(10))
+            puts.emplace_back([&] { writer.put_once("small/0"); });
+        return 0;
+    }
     const bool trickles = words[2] == "trickle";
     const int clients = trickles ? 1 : 8;
     std::vector<std::jthread> threads;

@@ -8,7 +8,6 @@ import http.client
 import json
 import os
 import re
-import select
 import shutil
 import signal
 import ssl
@@ -154,11 +153,12 @@ class Cluster:
         self.settle()
 
     @contextlib.contextmanager
-    def clients(self, mode):
-        """Yields a list that afterwards has the beginning and the end of each put. The first writes to the leader."""
-        puts = []
+    def clients(self, mode, at_follower=False):
+        """Yields a list that afterwards has the beginning and the end of each put. The first writes to the leader,
+        unless `at_follower`."""
+        puts, first = [], self.leader() + at_follower
         with tempfile.TemporaryFile() as lines:
-            with subprocess.Popen(self.load(mode, first=self.leader()), stdin=subprocess.PIPE, stdout=lines) as client:
+            with subprocess.Popen(self.load(mode, first=first), stdin=subprocess.PIPE, stdout=lines) as client:
                 time.sleep(0.5)  # for its connections
                 yield puts
             if client.returncode != 0:
@@ -170,12 +170,28 @@ class Cluster:
         """Returns the id of its member. The files are deleted by settle(), outside of any measurement."""
         member, (etcd,) = int(self.status(k)["header"]["member_id"]), self.processes(k)[0]
         os.rename(self.data_of(k), f"{self.dir}/lost")
-        # A killed process leaves its namespace with its first thread, but keeps its ports until the last has ended.
-        ended = os.pidfd_open(etcd)
-        os.kill(etcd, signal.SIGKILL)
-        select.select([ended], [], [])
-        os.close(ended)
+        self.kill_etcd(etcd)
         return member
+
+    def crash(self, k):
+        """Returns when its etcd has been started again."""
+        self.kill_etcd(*self.processes(k)[0])
+        self.start_again(k)
+        self.await_vote(k)
+
+    def start_again(self, k):
+        """An agent does that by itself."""
+
+    @staticmethod
+    def kill_etcd(etcd):
+        # A killed process leaves its namespace with its first thread, but keeps its ports until the last has ended.
+        def has_ended():
+            try:
+                return "State:\tZ" in machine.read(f"/proc/{etcd}/status") and len(os.listdir(f"/proc/{etcd}/task")) == 1
+            except OSError:
+                return True
+        os.kill(etcd, signal.SIGKILL)
+        until("the end of etcd", has_ended, 0.001)
 
     def settle(self):
         shutil.rmtree(f"{self.dir}/lost", ignore_errors=True)
@@ -214,6 +230,10 @@ class ByHand(Cluster):
             self.start_etcd(k)
         for k in range(3):
             self.await_vote(k)
+
+    def start_again(self, k):
+        self.children[k].wait()
+        self.start_etcd(k)
 
     def etcdctl(self, via, *words):
         """Repeated until it succeeds."""

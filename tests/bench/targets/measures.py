@@ -30,6 +30,10 @@ class Row:
 
 
 ROWS = {
+    "crash": Row("longest pause of writes when the leader's process is killed", "bare etcd, restarted at once", "s", 0.1,
+                 narrow=0.3),
+    "crash-failures": Row("1 + failed puts when the leader's process is killed", "bare etcd, restarted at once", "", 1,
+                          narrow=0.5),
     "pause": Row("longest pause of writes in a repair", "the same repair by `etcdctl`", "s", 1.2, from_mib=1024),
     "repair": Row("from a lost volume to three voters", "the same repair by `etcdctl`", "s", 1.5, from_mib=1024),
     "comparison": Row("p99 of puts during a comparison", "at rest", "ms", 1.5),
@@ -53,6 +57,24 @@ REST_S = 8
 def in_order(ours_first, ours, baseline):
     """Calls both, and returns their results as (ours, baseline)."""
     return (ours(), baseline()) if ours_first else (baseline(), ours())[::-1]
+
+
+def crashes(options):
+    """The leader's etcd is killed while puts begin at a follower every 10 ms."""
+    def crash(cluster):
+        with cluster.clients("overlap", at_follower=True) as puts:
+            cluster.crash(cluster.leader())
+            time.sleep(0.5)  # part of the measured span
+        cluster.settle()
+        ends = sorted(end for _, end in puts if end != numpy.inf)
+        return max(numpy.diff(ends)), 1 + len(puts) - len(ends)
+
+    def series(ours_first):
+        pauses, failures = zip(*in_order(ours_first, lambda: crash(ours), lambda: crash(bare)))
+        return {("crash", 0): pauses, ("crash-failures", 0): failures}
+
+    with Servers(options) as ours, ByHand(options) as bare:
+        yield series
 
 
 def repairs(options):
@@ -294,5 +316,5 @@ def simulator(options):
         yield series
 
 
-MEASURES = {"repairs": repairs, "comparisons": comparisons, "care": care, "puts": puts_a_second, "give-up": give_up,
-            "idle": idle, "strangers": strangers, "lock-out": lock_out, "simulator": simulator}
+MEASURES = {"crashes": crashes, "repairs": repairs, "comparisons": comparisons, "care": care, "puts": puts_a_second,
+            "give-up": give_up, "idle": idle, "strangers": strangers, "lock-out": lock_out, "simulator": simulator}
