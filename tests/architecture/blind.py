@@ -28,11 +28,11 @@ PORTS = {
     "volumes": "its own disk",
     "watch_lag": "how late a watch delivers",
 }
-# One member's client port, its own process, and what volume and host refuse to it. Which member really leads, serves
-# or is followed is not in the list.
+# One member's client and peer ports, its own process, and what volume and host refuse to it. Which member really
+# leads, serves or is followed is not in the list.
 CLUSTER = set(
     "add_learner alarm asks_for_passwords binary defragment end hash_answer medium members move_leader "
-    "cancel_downgrade enable_downgrade end_stall_if_due is_downgrading_to "
+    "cancel_downgrade enable_downgrade end_stall_if_due is_downgrading_to send_timeout_now "
     "process promote read_through rebuild remove resize revision stall start status stop surroundings".split()
 )
 # Its own part in the consensus. What the others have accepted, and what was chosen, is not in the list.
