@@ -7,7 +7,7 @@
 
 namespace quorate::mutants {
 
-inline constexpr std::size_t most = 256;
+inline constexpr std::size_t most = 512;
 
 // Set before the first life and never during one.
 extern std::array<bool, most> live;
