@@ -120,9 +120,13 @@ Notice notice_of_end(const Operation& operation) {
 std::vector<Notice> notices_of(const Decision& decision, Ordinal self) {
     std::vector<Notice> notices;
     const std::string subject = "replica " + std::to_string(self.value) + ": ";
-    for (const RuleHit& hit : decision.hits)
+    for (const RuleHit& hit : decision.hits) {
+        // A cluster that was parked has reported QuorumLost before, which GoingOn does not answer.
+        if (hit.rule == RuleId::C20)
+            notices.push_back({normal, About::cluster, "QuorumBack", subject + line_of(hit)});
         if (const auto step = step_of(hit))
             notices.push_back({step->kind, step->about, step->reason, subject + line_of(hit)});
+    }
     for (const Command& command : decision.commands)
         if (const auto step = std::visit(StepOf{}, command.body))
             notices.push_back({step->kind, step->about, step->reason, subject + explain(command)});

@@ -21,7 +21,7 @@ import systemd_test
 from systemd_test import ROOT, until
 
 PAGE = "docs/monitoring.md"
-SETTINGS = "--set metrics_address=0.0.0.0 --set quota=16MiB --set quorum_lost_after=5s --set survivors_wait=2s"
+SETTINGS = "--set metrics_address=0.0.0.0 --set quota=64MiB --set quorum_lost_after=5s --set survivors_wait=2s"
 DEGRADED, DOWN = 20, 21
 QUERY = "promtool query instant --format json http://127.0.0.1:9090"
 
@@ -68,7 +68,11 @@ class Monitored(systemd_test.WithMachines):
         def lines():
             journal = f"journalctl --unit quorate --output cat --priority {priority}..{priority}"
             return re.findall(f"^{pattern}.*", "".join(one.must(journal) for one in servers or [self.a]), re.MULTILINE)
-        found = until(f"the line {pattern}", lines)
+        try:
+            found = until(f"the line {pattern}", lines)
+        except AssertionError as error:
+            error.add_note(self.a.must("journalctl --unit quorate --output cat"))
+            raise
         print(f"{priority}: {found[0]}", file=sys.stderr)
         return found
 
@@ -87,7 +91,6 @@ class Monitored(systemd_test.WithMachines):
         self.b.cut_power()
         self.await_alert("QuorateQuorumLost")
         self.await_alert("QuorateMemberNotReady", 'instance="a:2381"')
-        self.await_alert("QuorateParked")
         self.await_alert("QuoratePeersSilent")
         self.assertEqual(self.health(), DOWN)
         self.await_line("err", "QuorumLost: ")
@@ -101,6 +104,14 @@ class Monitored(systemd_test.WithMachines):
 
         self.a.must("quorate set metrics_address=127.0.0.1")
         self.await_alert("QuorateSilent")
+
+    def test_most_data_is_lost(self):
+        etcds = {server: server.pid_of("etcd") for server in (self.b, self.c)}
+        for server, etcd in etcds.items():
+            server.must(f"kill -STOP {etcd}")
+        for server, etcd in etcds.items():
+            server.must(f"mv /var/lib/quorate/replica-*/etcd /root/lost; kill -KILL {etcd}")
+        self.await_alert("QuorateParked")
 
     def test_the_backup_fails_etcd_exits_and_the_database_fills(self):
         self.a.must("quorate backup enable file:///srv/backup")
@@ -118,9 +129,9 @@ class Monitored(systemd_test.WithMachines):
         self.await_line("warning", "Problem: .*backup", self.servers)
         self.store.chmod(0o777)
 
-        self.d.must("head --bytes 1000000 /dev/zero | tr '\\0' x >/root/value")
-        for key in range(15):  # etcd may refuse the last ones
-            self.d.attempt(f"{self.client_settings}\netcdctl put key-{key} </root/value")
+        # With large values, etcd's copies of changed pages would fill so small a quota before the data does.
+        self.d.must("head --bytes 100000 /dev/zero | tr '\\0' x >/root/value")
+        self.d.must(f"{self.client_settings}\nfor key in $(seq 600); do etcdctl put $key </root/value || break; done")
         self.await_alert("QuorateDatabaseNearlyFull")
 
     def test_a_firewall_closes_and_a_repair_waits_and_hangs(self):

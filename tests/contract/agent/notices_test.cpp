@@ -113,6 +113,13 @@ TEST(Notices, ReportWhenTheQuorumIsLostAndBack) {
     EXPECT_EQ(reasons_of(decision), Reasons{"Parked"});
 }
 
+TEST(Notices, ReportThatTheQuorumIsBackAlsoAfterTheClusterWasParked) {
+    Decision decision;
+    decision.hits = {moves(RuleId::C20, Machine::cluster, std::uint8_t(ClusterPhase::parked),
+                           std::uint8_t(ClusterPhase::following))};
+    EXPECT_EQ(reasons_of(decision), (Reasons{"QuorumBack", "GoingOn"}));
+}
+
 // A rule that was refused had no effect.
 TEST(Notices, SayNothingOfWhatWasRefused) {
     Decision decision;
