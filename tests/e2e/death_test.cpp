@@ -38,9 +38,14 @@ struct Death : Lifecycle {
                 const pid_t now = cluster().etcd_pid(leader);
                 return now != 0 && now != etcd;
             });
-            expect_same_members(ids);
+            // After repeated crashes the cluster is steady long before it is healthy again.
+            cluster().await("its return",
+                            [&] { return cluster().client(leader)->status(seconds(1)).serves; });
+            ASSERT_EQ(cluster().command({"wait", "--for", "steady"}).status, 0);
+            EXPECT_TRUE(writer().goes_on());
             EXPECT_GT(leader_transfers(), before) << "round " << round;
         }
+        EXPECT_EQ(cluster().member_ids(3), ids);
     }
     Cluster::Options impatient() { return {.replicas = 3, .set = {"unresponsive_after=10s"}}; }
 };
