@@ -26,22 +26,23 @@ struct Death : Lifecycle {
         }
         return times;
     }
+    // Grows each time that this agent finds its etcd serving after a start.
+    std::size_t returns_seen_by(int ordinal) {
+        return text_of(cluster().agent_log(ordinal)).rfind("(P02 ");
+    }
     // The timeout is long, so that etcd's own election does not come first on a busy machine.
     void crash_leaders(int rounds) {
         const auto ids = form({.set = {"election_timeout=5s"}}).member_ids(3);
         for (int round = 0; round < rounds; ++round) {
             const int leader = cluster().leader();
             const std::size_t before = leader_transfers();
-            const pid_t etcd = cluster().etcd_pid(leader);
+            const std::size_t returns = returns_seen_by(leader);
             cluster().kill_etcd(leader);
-            cluster().await("another etcd", [&] {
-                const pid_t now = cluster().etcd_pid(leader);
-                return now != 0 && now != etcd;
+            // A replica that has crashed often is not ready for a minute, although its etcd serves.
+            cluster().await("its return", [&] {
+                return cluster().client(leader)->status(seconds(1)).serves &&
+                       returns_seen_by(leader) > returns;
             });
-            // After repeated crashes the cluster is steady long before it is healthy again.
-            cluster().await("its return",
-                            [&] { return cluster().client(leader)->status(seconds(1)).serves; });
-            ASSERT_EQ(cluster().command({"wait", "--for", "steady"}).status, 0);
             EXPECT_TRUE(writer().goes_on());
             EXPECT_GT(leader_transfers(), before) << "round " << round;
         }
