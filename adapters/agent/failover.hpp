@@ -17,7 +17,7 @@ struct CrashedLeader {
     std::map<std::uint32_t, MemberStatus> replicas;  // their last answers, by ordinal
 };
 
-// Done: another member leads. Blocks for less than an election timeout of etcd's default.
+// Done: another member leads. Blocks for less than two seconds, unless a name does not resolve.
 etcd::Answer<Done> hand_over_for(const CrashedLeader& leader, Members& members);
 
 }  // namespace quorate::agent
