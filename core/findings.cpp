@@ -516,6 +516,22 @@ bool is_about_quorum(const Finding& one) {
     return one.topic == Topic::outage || one.topic == Topic::quorum;
 }
 
+// Other members serve, but this agent reports an outage. After an election or a start, its next
+// probe ends that. So only an agent that has waited until it counts the quorum as lost is cut off.
+Finding of_agent_without_members(Ordinal replica, const Finding& outage) {
+    const bool has_waited =
+        outage.topic == Topic::quorum || outage.next_step.is(ActionKind::plan_recovery);
+    const std::string check = "check the replica's network, DNS and certificates";
+    return {Topic::replica,
+            replica,
+            outage.since,
+            has_waited ? "the replica is cut off: other members are serving, but its agent cannot "
+                         "reach them"
+                       : "other members are serving, but its agent has not reached one yet",
+            "keeps serving without this replica",
+            {has_waited ? check : "wait; if this lasts, " + check, log_of(replica)}};
+}
+
 bool has(const Diagnosis& diagnosis, Topic topic) {
     return std::any_of(diagnosis.findings.begin(), diagnosis.findings.end(),
                        [&](const Finding& one) { return one.topic == topic; });
@@ -665,14 +681,7 @@ std::vector<Finding> findings_of(const std::vector<Diagnosis>& all,
             if (one.replica == diagnosis.self)
                 add(one);
             else if (serving && is_about_quorum(one))
-                add({Topic::replica,
-                     diagnosis.self,
-                     one.since,
-                     "the replica is cut off: other members are serving, but its agent cannot "
-                     "reach them",
-                     "keeps serving without this replica",
-                     {"check the replica's network, DNS and certificates",
-                      log_of(diagnosis.self)}});
+                add(of_agent_without_members(diagnosis.self, one));
     }
     for (const Diagnosis& diagnosis : all)
         for (const Finding& one : diagnosis.findings)

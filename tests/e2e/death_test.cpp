@@ -26,8 +26,8 @@ struct Death : Lifecycle {
         }
         return times;
     }
-    // Grows each time that this agent finds its etcd serving after a start.
-    std::size_t returns_seen_by(int ordinal) {
+    // Changes each time that this agent finds its etcd serving after a start.
+    std::size_t last_return_seen_by(int ordinal) {
         return text_of(cluster().agent_log(ordinal)).rfind("(P02 ");
     }
     // The timeout is long, so that etcd's own election does not come first on a busy machine.
@@ -36,12 +36,12 @@ struct Death : Lifecycle {
         for (int round = 0; round < rounds; ++round) {
             const int leader = cluster().leader();
             const std::size_t before = leader_transfers();
-            const std::size_t returns = returns_seen_by(leader);
+            const std::size_t last_return = last_return_seen_by(leader);
             cluster().kill_etcd(leader);
             // A replica that has crashed often is not ready for a minute, although its etcd serves.
             cluster().await("its return", [&] {
                 return cluster().client(leader)->status(seconds(1)).serves &&
-                       returns_seen_by(leader) > returns;
+                       last_return_seen_by(leader) != last_return;
             });
             EXPECT_TRUE(writer().goes_on());
             EXPECT_GT(leader_transfers(), before) << "round " << round;

@@ -148,6 +148,13 @@ TEST_F(Problems, MembersThatServeOverruleAnAgentThatReachesNone) {
                 HasSubstr("replica 2, since 1970-01-01T00:15:40Z: the replica is cut off"));
 }
 
+TEST_F(Problems, AnAgentThatHasOnlyJustMissedAllMembersIsNotCalledCutOff) {
+    test::none_serves(agents[2], seconds(1));
+    agents[2].facts.probes[Ordinal{2}].status.answers = true;
+    EXPECT_THAT(printed(), HasSubstr("its agent has not reached one yet"));
+    EXPECT_THAT(printed(), Not(HasSubstr("cut off")));
+}
+
 TEST_F(Problems, OneParkedReplicaOfThreeDegradesTheCluster) {
     test::park(agents[1].replica);
     agents[1].facts.etcd_running = false;
