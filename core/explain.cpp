@@ -167,6 +167,9 @@ struct Seen {
     std::string operator()(const RepairsSet& seen) const {
         return seen.asks_first ? "repairs now wait for an approval" : "repairs are now automatic";
     }
+    std::string operator()(const LeaderSiteSet& seen) const {
+        return seen.site.empty() ? "any site may now lead" : "site " + seen.site + " is to lead";
+    }
     std::string operator()(const RepairApproved& seen) const {
         return seen.replica == no_replica
                    ? "a person approves the removal of member " + hex(seen.member)

@@ -17,6 +17,7 @@
 #include "core/rules/quorum.hpp"
 #include "core/rules/readiness.hpp"
 #include "core/rules/repairs.hpp"
+#include "core/rules/sites.hpp"
 #include "core/rules/space.hpp"
 
 namespace quorate {
@@ -341,7 +342,9 @@ std::optional<Finding> of_member(const State& state, MemberId id, const MemberSt
         member.since,
         with_likely_cause(
             facts, "its member is not serving, as seen from " + named({facts.settings.self})),
-        keeps_its_vote(state, member)
+        site_needs_vote(state, member)
+            ? "keeps the member, since its removal would raise the cost of losing a site"
+        : keeps_its_vote(state, member)
             ? "keeps the member, since its removal would make the cluster no safer"
             : std::string(facts.settings.policy.asks_first ? "asks to replace" : "replaces") +
                   " the member after " + to_string(silence_limit(facts, replica).us / 1'000'000) +

@@ -56,6 +56,10 @@ controlPlane:
         valueFrom:
           fieldRef:
             fieldPath: metadata.uid
+      - name: QUORATE_SITE
+        valueFrom:
+          fieldRef:
+            fieldPath: metadata.labels['topology.kubernetes.io/zone']
       - name: QUORATE_SERVICE
         value: $(VCLUSTER_NAME)-headless
       - name: QUORATE_VOLUME_SIZE

@@ -20,7 +20,7 @@ sim_lib = static_library('sim',
   'migration/kine_table.cpp', 'migration/life.cpp', 'backup/life.cpp', 'lock_out/life.cpp',
   'oracles/operations.cpp', 'world/operations.cpp', 'oracles/agreement.cpp', 'world/servers.cpp',
   'world/servers_network.cpp', 'world/servers_person.cpp', 'world/servers_truth.cpp', 'world/owner.cpp', 'world/owner_pods.cpp',
-  'oracles/excuses.cpp', 'oracles/lost_writes.cpp', 'kubeadm/life.cpp', 'world/attendant.cpp',
+  'oracles/excuses.cpp', 'oracles/lost_writes.cpp', 'oracles/sites.cpp', 'kubeadm/life.cpp', 'world/attendant.cpp',
   include_directories: root, link_with: [sim_apart, sim_enumerate, core_engine, core_server],
   override_options: in_eights, dependencies: optimized)
 

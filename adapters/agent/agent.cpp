@@ -294,6 +294,15 @@ class Agent {
         proxy_->forward_to(url);
     }
 
+    void post_live_settings() {
+        const auto live = config_.read_live_settings();
+        if (!live) return;
+        if (live->asks_first != inbox_.state().facts.settings.policy.asks_first)
+            post(RepairsSet{live->asks_first});
+        if (live->leader_site != inbox_.state().facts.settings.leader_site)
+            post(LeaderSiteSet{live->leader_site});
+    }
+
     void tick() {
         tick_timer_.set(seconds(1), [this] {
             if (backup_) {
@@ -307,9 +316,7 @@ class Agent {
                 local_backup_->refresh();
             }
             outbox_.exit_for_other_release();
-            if (const auto asks = config_.read_asks_first();
-                asks && *asks != inbox_.state().facts.settings.policy.asks_first)
-                post(RepairsSet{*asks});
+            post_live_settings();
             health_.tick(inbox_.state(), outbox_.etcd_pid());
             health_.post_sync_time();
             probing_.prober.syncs_take(health_.sync_time_so_far());

@@ -229,7 +229,9 @@ void Peers::post_to_core(Ordinal from, const PeerReport& report) {
     const bool grown = target.posted && (target.posted->self != report.self ||
                                          target.posted->others != report.others ||
                                          target.posted->content != report.content);
-    const bool due = grown && now >= target.posted_at + config_.policy.heartbeat_period;
+    // With a site, a report also shows that its agent is there (core/rules/sites.hpp).
+    const bool due = (grown || !report.site.empty()) &&
+                     now >= target.posted_at + config_.policy.heartbeat_period;
     if (!asked && !changed && !due) return;
     target.posted = report;
     target.posted_at = now;
@@ -252,6 +254,7 @@ std::optional<PeerReport> Peers::next_report() {
     PeerReport report{lineage_, boot_,   ++sequence_, self_,         others_,   *founded_,
                       content_, record_, reach_,      first_served_, sync_time_};
     report.feature_level = feature_level_of_build;
+    report.site = config_.site;
     if (report.content)
         report.content->age = report.content->age + (clock::since_boot() - content_read_at_);
     return report;

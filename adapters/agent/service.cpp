@@ -25,6 +25,7 @@
 #include "core/rules/maintenance.hpp"
 #include "core/rules/quorum.hpp"
 #include "core/rules/recovery_plan.hpp"
+#include "core/rules/take_over.hpp"
 
 namespace quorate::agent {
 namespace {
@@ -146,10 +147,11 @@ struct Service::Shared {
             "recover");
     }
 
-    Result<RecoveryOffer> plan() {
+    Result<RecoveryOffer> plan(const questions::RecoveryPlan& asked) {
         const std::lock_guard guard(mutex);
-        if (auto may = may_recover(); !may) return std::unexpected(may.error());
-        const auto made = recovery_plan(state);
+        const auto foreseen = asked.is_take_over ? record_after_give_up(state) : std::nullopt;
+        if (auto may = may_recover(); !may && !foreseen) return std::unexpected(may.error());
+        const auto made = foreseen ? recovery_plan(state, *foreseen) : recovery_plan(state);
         if (!made)
             return failure_of(
                 FailureCause::no_survivor,

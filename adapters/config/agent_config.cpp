@@ -10,6 +10,7 @@ AgentConfig config_with(const Choices& choices) {
     config.journal_bytes_max = choices.journal_bytes_max.value;
     config.desired_wait = choices.desired_wait;
     config.local_backup = choices.local_backup;
+    config.leader_site = choices.leader_site.name;
     return config;
 }
 

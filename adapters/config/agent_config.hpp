@@ -82,6 +82,12 @@ struct GenerationSpec {
     std::function<std::pair<Span, Span>()> election_timeouts = {};
 };
 
+// The settings that a running agent reads again, so that a change of them restarts nothing.
+struct LiveSettings {
+    bool asks_first = false;
+    std::string leader_site;
+};
+
 struct AgentConfig {
     std::string release = "unknown";  // of this program: version and commit
     Ordinal self;
@@ -98,8 +104,10 @@ struct AgentConfig {
     Policy policy;
     std::uint64_t journal_bytes_max = 64ULL << 20;
     Span desired_wait = seconds(20);  // Choices::desired_wait
-    // Reads Policy::asks_first anew, about once a second. nullopt: the settings cannot be read now.
-    std::function<std::optional<bool>()> read_asks_first = [] { return std::nullopt; };
+    std::string site;                 // Settings::site
+    std::string leader_site;          // Settings::leader_site
+    // Called about once a second. nullopt: the settings cannot be read now.
+    std::function<std::optional<LiveSettings>()> read_live_settings = [] { return std::nullopt; };
     GenerationSpec generation;
     std::optional<process::KeptProgram> control_plane;
     std::optional<BackupSpec> backup;

@@ -87,6 +87,8 @@ Settings settings_of(const AgentConfig& config) {
     settings.begins_with = config.restore.begins_with;
     settings.backs_up = config.backup.has_value();
     settings.feature_level = feature_level_of_build;
+    settings.site = config.site;
+    settings.leader_site = config.leader_site;
     settings.generation = config.generation.id;
     settings.generation_failure = config.generation.failure;
     return settings;

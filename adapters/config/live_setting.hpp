@@ -1,4 +1,4 @@
-// The one setting that a running agent reads again, so that a change of it restarts nothing.
+// Reads LiveSettings from the file of a place.
 #pragma once
 
 #include <filesystem>
@@ -9,20 +9,24 @@
 
 #include "adapters/base/files.hpp"
 #include "adapters/base/last_parsed.hpp"
+#include "adapters/config/agent_config.hpp"
 
 namespace quorate::agent {
 
-// For AgentConfig::read_asks_first. `parse` gets the text of the file only when that has changed,
-// and returns a Result of something with `choices`.
+// For AgentConfig::read_live_settings. `parse` gets the text of the file only when that has
+// changed, and returns a Result of something with `choices`.
 template <class Parse>
-std::function<std::optional<bool>()> reader_of_repairs(std::filesystem::path file, Parse parse) {
-    return [file = std::move(file), parse,
-            last = LastParsed<std::optional<bool>>()]() mutable -> std::optional<bool> {
+std::function<std::optional<LiveSettings>()> reader_of_live_settings(std::filesystem::path file,
+                                                                     Parse parse) {
+    using Read = std::optional<LiveSettings>;
+    return [file = std::move(file), parse, last = LastParsed<Read>()]() mutable -> Read {
         const auto text = read_file(file).value_or(std::nullopt);
         if (!text) return std::nullopt;
-        return last.of(*text, [&](const std::string& changed) -> std::optional<bool> {
+        return last.of(*text, [&](const std::string& changed) -> Read {
             const auto settings = parse(changed);
-            return settings ? std::optional(settings->choices.policy.asks_first) : std::nullopt;
+            if (!settings) return std::nullopt;
+            return LiveSettings{settings->choices.policy.asks_first,
+                                settings->choices.leader_site.name};
         });
     };
 }

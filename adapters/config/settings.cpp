@@ -15,6 +15,7 @@
 #include "adapters/base/spelling.hpp"
 #include "adapters/base/typed_text.hpp"
 #include "adapters/config/yaml_reader.hpp"
+#include "core/rules/site_loss.hpp"
 
 namespace quorate::agent {
 namespace {
@@ -26,7 +27,7 @@ using Arguments = std::vector<std::string>;
 using Field = std::variant<Span Policy::*, bool Policy::*, Bytes Policy::*, Span Choices::*,
                            std::uint32_t Choices::*, Bytes Choices::*, Arguments Choices::*,
                            std::string Choices::*, std::optional<Bytes> Choices::*, bool Choices::*,
-                           MetricsAddress Choices::*>;
+                           MetricsAddress Choices::*, SiteName Choices::*>;
 
 struct Key {
     const char* name;
@@ -43,6 +44,7 @@ constexpr Span tick = milliseconds(1);
 constexpr Key keys[] = {
     {"quota",                &Choices::quota,               none, "size of the database at which etcd refuses writes; 2GiB if unset"},
     {"repairs",              &Policy::asks_first,           none, "auto: Quorate repairs by itself; ask: each repair waits for quorate repair apply"},
+    {"leader_site",          &Choices::leader_site,         none, "the site, or the zone of pods, to which the leadership is moved; any site may lead if unset"},
     {"stop_wait",            &Choices::stop_wait,           none, "how long systemctl stop or a reboot waits for each server that the quorum lacks; 0s does not wait"},
     {"metrics_address",      &Choices::metrics_address,     none, "where servers serve metrics and probes: 127.0.0.1, or 0.0.0.0 or :: for all addresses of the machine; a server with --bind stays on that address"},
     {"local_backup",         &Choices::local_backup,        none, "on: the replicas keep a continuous backup in a tenth of their own disks, and in at most four times the quota"},
@@ -132,6 +134,13 @@ Result<void> put(MetricsAddress& field, const Key& key, const std::string& value
     return {};
 }
 
+Result<void> put(SiteName& field, const Key& key, const std::string& value) {
+    const auto name = site_named(value);
+    if (!name && !value.empty()) return bad_value(key.name, value, form_of_site_names);
+    field.name = name.value_or("");
+    return {};
+}
+
 Result<void> put(std::uint32_t& field, const Key& key, const std::string& value) {
     std::uint32_t number = 0;
     const char* end = value.data() + value.size();
@@ -197,6 +206,7 @@ Result<void> put(std::string& field, const Key&, const std::string& value) {
 }
 
 std::string text_of(const MetricsAddress& address) { return address.host; }
+std::string text_of(const SiteName& site) { return site.name; }
 std::string text_of(bool on) { return on ? "on" : "off"; }
 std::string text_of(Span span) { return to_text(span); }
 std::string text_of(std::uint32_t number) { return std::to_string(number); }
@@ -221,6 +231,7 @@ auto with_field(Choosable& choices, const Key& key, const Use& use) {
         auto operator()(Bytes Policy::*field) const { return use(choices.policy.*field); }
         auto operator()(bool Choices::*field) const { return use(choices.*field); }
         auto operator()(MetricsAddress Choices::*field) const { return use(choices.*field); }
+        auto operator()(SiteName Choices::*field) const { return use(choices.*field); }
         auto operator()(Span Choices::*field) const { return use(choices.*field); }
         auto operator()(std::uint32_t Choices::*field) const { return use(choices.*field); }
         auto operator()(Bytes Choices::*field) const { return use(choices.*field); }
@@ -245,6 +256,13 @@ Result<void> set_entry(Choices& choices, const std::filesystem::path& file, cons
 }
 
 }  // namespace
+
+std::optional<std::string> site_named(std::string_view text) {
+    std::string name(text);
+    for (char& letter : name)
+        letter = static_cast<char>(std::tolower(static_cast<unsigned char>(letter)));
+    return is_site_name(name) ? std::optional(name) : std::nullopt;
+}
 
 std::vector<KeyText> keys_of(const Choices& choices) {
     std::vector<KeyText> texts;

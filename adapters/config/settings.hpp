@@ -26,6 +26,16 @@ struct MetricsAddress {
     bool operator==(const MetricsAddress&) const = default;
 };
 
+struct SiteName {
+    std::string name;  // empty: there is none
+    bool operator==(const SiteName&) const = default;
+};
+
+// The name of a site as a person types it, or as a zone is labelled. nullopt: it is no such name.
+std::optional<std::string> site_named(std::string_view text);
+inline constexpr const char* form_of_site_names =
+    "a name of at most 63 letters, digits, dots, dashes and underscores";
+
 struct Choices {
     Policy policy;
     Span grace_period = seconds(60);  // an agent that was asked to end is killed after it
@@ -48,6 +58,7 @@ struct Choices {
     std::string backup_keep;
     std::string backup_drill;       // empty: none
     std::string backup_encrypt_to;  // public keys, separated by spaces
+    SiteName leader_site;
     bool operator==(const Choices&) const = default;
 };
 

@@ -217,6 +217,9 @@ Result<void> take_db(const Paths& paths, const std::optional<LogFacts>& log, Dis
     if (*db) fill_from_db(**db, report);
     if (!log) return {};
     std::string fault = *db ? fault_of_pair(**db, log->wal, report) : fault_of_no_db(report);
+    if (const auto& changes = log->wal.conf_changes; !changes.empty())
+        report.last_member_change = changes.back().index;
+    if (log->wal.conf_changes_unread) report.last_member_change = report.last.index;
     if (!fault.empty()) mark_unreadable(report, std::move(fault));
     if (*db && report.fault.empty()) fill_stores(**db, *log, report);
     if (report.fault.empty())

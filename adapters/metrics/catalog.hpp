@@ -38,6 +38,7 @@ inline constexpr Metric catalog[] = {
     {Subject::cluster,        "quorate_authority",                             "replica",             "1 while this agent may change membership"},
     {Subject::cluster,        "quorate_repair_waiting",                        "replica",             "1 while a repair waits for approval"},
     {Subject::cluster,        "quorate_maintenance_ends_timestamp_seconds",    "replica",             "when the cluster's maintenance ends, as Unix time in seconds; 0 if there is none"},
+    {Subject::cluster,        "quorate_site_loss_cost",                        "replica",             "what the loss of this replica's site costs: 0 nothing, 1 a stop, 2 a stop and the last writes, 3 all voters; NaN unless every voter has a site"},
     {Subject::cluster,        "quorate_restore_running",                       "replica",             "1 while a restore runs"},
     {Subject::cluster,        "quorate_rollout_running",                       "replica",             "1 while a rolling restart runs"},
     {Subject::cluster,        "quorate_operation_failed",                      "replica",             "1 if the last restore or rolling restart has failed"},

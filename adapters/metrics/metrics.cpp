@@ -5,7 +5,9 @@
 #include <prometheus/registry.h>
 #include <prometheus/text_serializer.h>
 
+#include <algorithm>
 #include <limits>
+#include <utility>
 
 #include "adapters/base/word_for.hpp"
 #include "adapters/metrics/catalog.hpp"
@@ -14,6 +16,8 @@
 #include "core/rules/maintenance.hpp"
 #include "core/rules/operations.hpp"
 #include "core/rules/repairs.hpp"
+#include "core/rules/site_loss.hpp"
+#include "core/rules/sites.hpp"
 #include "core/rules/space.hpp"
 
 namespace quorate::metrics {
@@ -50,6 +54,7 @@ struct Metrics::Families {
     prometheus::Gauge& stop_deferred = gauge("quorate_stop_deferred");
     prometheus::Gauge& repair_waiting = gauge("quorate_repair_waiting");
     prometheus::Gauge& maintenance_ends = gauge("quorate_maintenance_ends_timestamp_seconds");
+    prometheus::Gauge& site_loss = gauge("quorate_site_loss_cost");
     prometheus::Gauge& quota = gauge("quorate_quota_bytes");
     prometheus::Gauge& desired = gauge("quorate_desired_replicas");
     prometheus::Gauge& peers_silent = gauge("quorate_peers_silent_seconds");
@@ -170,6 +175,11 @@ void Metrics::state_is(const State& state) {
     const Maintenance* maintenance = running_maintenance(state);
     const Instant maintenance_ends = maintenance == nullptr ? Instant{} : maintenance->ends_at;
     families_->maintenance_ends.Set(static_cast<double>(maintenance_ends.us) / 1e6);
+    const std::vector<std::string> sites = sites_of_voters(facts);
+    const bool knows_sites = !sites.empty() && !std::ranges::contains(sites, std::string());
+    families_->site_loss.Set(knows_sites
+                                 ? std::to_underlying(cost_of_losing(facts.settings.site, sites))
+                                 : std::numeric_limits<double>::quiet_NaN());
     families_->quota.Set(static_cast<double>(quota_of(facts.settings).value));
     families_->event.Set(static_cast<double>(state.seq.value));
     const ProbeFact* own = facts.probes.find(facts.settings.self);

@@ -7,6 +7,7 @@
 
 #include "adapters/base/files.hpp"
 #include "core/base/limits.hpp"
+#include "core/rules/site_loss.hpp"
 #include "core/wire/peer.hpp"
 
 namespace quorate::peer {
@@ -26,7 +27,9 @@ bool is_possible(const PeerReport& report) {
     };
     return std::all_of(report.others.begin(), report.others.end(), is_replica) &&
            (!report.sync_time || (*report.sync_time >= Span{} && *report.sync_time <= hours(24))) &&
-           (!report.content || is_possible(*report.content));
+           (!report.content || is_possible(*report.content)) &&
+           (report.site.empty() || is_site_name(report.site)) &&
+           (!report.reach || report.reach->voters.size() <= limits::replicas_max * 2);
 }
 
 Result<std::string> read_pem(const std::filesystem::path& path) {

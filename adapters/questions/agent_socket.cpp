@@ -128,8 +128,9 @@ struct AgentSocket::Running {
     void answer(const Serving&, const http::Respond& respond) {
         respond({200, reply_of<Serving>(answers.serving())});
     }
-    void answer(const RecoveryPlan&, const http::Respond& respond) {
-        reply_soon(respond, [this] { return reply_of<RecoveryPlan>(answers.recovery_plan()); });
+    void answer(const RecoveryPlan& asked, const http::Respond& respond) {
+        reply_soon(respond,
+                   [this, asked] { return reply_of<RecoveryPlan>(answers.recovery_plan(asked)); });
     }
     void answer(const Approve& asked, const http::Respond& respond) {
         reply_soon(respond, [this, asked] {

@@ -39,7 +39,7 @@ std::string pass_to_agent(const std::filesystem::path& socket, const std::string
 struct AgentAnswers {
     std::function<Status::Answer(const Status&)> status = {};
     std::function<Serving::Answer()> serving = {};  // must not block
-    std::function<Result<RecoveryPlan::Answer>()> recovery_plan = {};
+    std::function<Result<RecoveryPlan::Answer>(const RecoveryPlan&)> recovery_plan = {};
     std::function<Result<void>(const std::string& token)> approve = {};
     // These two wait for the record. They take turns, since the core keeps only the last request.
     std::function<Result<Request::Answer>(const Operation&)> request = {};

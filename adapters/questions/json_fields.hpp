@@ -25,6 +25,11 @@ struct JsonFields<questions::Status> {
 };
 
 template <>
+struct JsonFields<questions::RecoveryPlan> {
+    static void of(auto& field, auto& x) { field("is_take_over", x.is_take_over, may_be_missing); }
+};
+
+template <>
 struct JsonFields<questions::MemberService> {
     static void of(auto& field, auto& x) {
         field("voter", x.voter);

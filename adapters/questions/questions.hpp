@@ -269,6 +269,8 @@ struct RecoveryPlan {
     static constexpr const char* name = "recovery-plan";
     static constexpr Span work = Status::work;
     using Answer = agent::RecoveryOffer;
+
+    bool is_take_over = false;  // the plan as it will be once the missing servers are given up
 };
 
 struct Approved {};

@@ -10,6 +10,7 @@
 #include "adapters/clock/clock.hpp"
 #include "adapters/disk/volume.hpp"
 #include "adapters/disk/wal_commit.hpp"
+#include "adapters/revisions/snapshot_writer.hpp"
 #include "adapters/seed/log_start.hpp"
 #include "adapters/seed/private_etcd.hpp"
 #include "core/rules/backup/choice.hpp"
@@ -97,22 +98,44 @@ class Rebuilding {
                         backup::ancestry_in(content->ancestry, parent.lineage, parent.epoch)));
     }
 
+    // The snapshot with its history, so that a watch continues from any revision that etcd had.
+    Result<fs::path> with_all_revisions() const {
+        const fs::path copy = work() / "all-revisions.db";
+        revisions::SnapshotWriter writer(copy);
+        QUORATE_TRY(disk::walk_db(work() / "snapshot.db", [&](const disk::DbRecord& record) {
+            if (record.bucket == "key")
+                writer.add(record.key, record.value);
+            else
+                writer.keep(record);
+        }));
+        QUORATE_TRY(writer.finish_database());
+        return copy;
+    }
+
     Result<void> restore() {
         const auto record = ancestry();
         if (!record) return std::unexpected(record.error());
         auto tool = restore_tool(config_.etcd, config_.etcd_version);
         if (!tool) return std::unexpected(tool.error());
+        const RestoredMember member{work() / "without-keys.db",
+                                    restored(),
+                                    config_.paths.rebuild_log,
+                                    command_.name,
+                                    command_.peer_url,
+                                    command_.token,
+                                    AuthStep::keep,
+                                    index_reached_on(volume_)};
+        if (command_.bump == LogIndex{})
+            return restore_by_moving(*tool, member, QUORATE_TRY(with_all_revisions()), *record,
+                                     deadline_);
         // A watch that continues from a former revision fails visibly (S8).
-        return restore_compacted(
-            *tool,
-            {work() / "without-keys.db", restored(), config_.paths.rebuild_log, command_.name,
-             command_.peer_url, command_.token, AuthStep::keep, index_reached_on(volume_)},
-            {work() / "snapshot.db",
-             Revision{},
-             static_cast<std::int64_t>(command_.bump.value),
-             {},
-             *record},
-            deadline_);
+        return restore_compacted(*tool, member,
+                                 {work() / "snapshot.db",
+                                  Revision{},
+                                  static_cast<std::int64_t>(command_.bump.value),
+                                  {},
+                                  *record},
+                                 deadline_);
     }
 
     Result<void> swap() {

@@ -259,8 +259,9 @@ Result<machine::Setup> first_setup(const std::vector<std::string>& settings,
 
 // What a person gives wins over what is remembered.
 ServerOptions merged(ServerOptions options, const ServerOptions& given) {
-    for (const auto field : {&ServerOptions::bind, &ServerOptions::advertise, &ServerOptions::name,
-                             &ServerOptions::etcd, &ServerOptions::config_dir})
+    for (const auto field :
+         {&ServerOptions::bind, &ServerOptions::advertise, &ServerOptions::name,
+          &ServerOptions::etcd, &ServerOptions::config_dir, &ServerOptions::site})
         if (!(given.*field).empty()) options.*field = given.*field == "none" ? "" : given.*field;
     for (const auto field : {&ServerOptions::tls_names, &ServerOptions::doors})
         if (!(given.*field).empty()) options.*field = given.*field;

@@ -199,6 +199,7 @@ Result<std::unique_ptr<agent::Place>> ServerPlace::open(const machine::Layout& l
     config.network = network_of(server, config.tls);
     config.network.server_keys = server_keys_of(layout);
     if (server.given_up_by.id.value != 0) config.given_up_by = server.given_up_by.replica;
+    config.site = server.options.site;
     if (server.options.is_adopted) QUORATE_TRY(use_adopted_addresses(layout, server, config));
     config.network.machine_is_away = [layout](Ordinal replica) {
         const auto view = ask_view(layout);

@@ -104,6 +104,7 @@ struct AgentReport {
     FeatureLevel feature_level = {};  // of that build
     bool asks_first = false;          // it has repairs=ask
     std::vector<WaitingRepair> repairs = {};
+    std::string leader_site = {};  // the setting
 };
 
 struct MemberReport {
@@ -127,6 +128,7 @@ struct MemberReport {
     std::string storage_version = {};   // such as "3.6"; empty: before that release
     bool serves_without_agent = false;  // other agents can read through it
     std::optional<AgentReport> agent = {};
+    std::string site = {};  // empty: it has none, or no agent that answers knows it
 };
 
 using MemberReports = std::vector<MemberReport>;

@@ -55,6 +55,11 @@ MemberReports members_of(const ClusterView& view, const Answers& answers) {
         for (const MemberReport& seen : answer.view.members)
             if (!seen.resolves && members.contains(seen.ordinal))
                 members[seen.ordinal].resolves = false;
+    for (const AgentStatus& answer : answers)
+        for (const MemberReport& seen : answer.view.members)
+            if (const auto known = members.find(seen.ordinal);
+                known != members.end() && !known->second.agent && known->second.site.empty())
+                known->second.site = seen.site;
     // There is one leader: the best view's, if it names one.
     const auto leader = std::ranges::find(view.members, true, &MemberReport::leader);
     MemberReports list;

@@ -31,6 +31,7 @@ struct RecoveryOffer {
     // The command adds these from the status of the cluster.
     std::vector<UnusableVolume> unusable = {};
     std::vector<SetAsideOfReplica> set_aside = {};
+    std::vector<std::string> gives_up = {};  // the servers that a take-over gives up first
 };
 
 }  // namespace quorate::agent

@@ -16,6 +16,7 @@
 #include "core/rules/migration_mark.hpp"
 #include "core/rules/operations.hpp"
 #include "core/rules/readiness.hpp"
+#include "core/rules/sites.hpp"
 
 namespace quorate::agent {
 namespace {
@@ -106,7 +107,8 @@ MemberReport member_report(const State& state, const StatusExtras& extras, Ordin
             .db_size_in_use = answer.db_size_in_use,
             .etcd_version = answer.answers ? to_text(answer.version) : "",
             .storage_version =
-                answer.storage_version == Version{} ? "" : minor_text(answer.storage_version)};
+                answer.storage_version == Version{} ? "" : minor_text(answer.storage_version),
+            .site = site_of(state.facts, ordinal)};
 }
 
 std::optional<ParkedReport> parked_report(const State& state, const StatusExtras& extras) {
@@ -162,7 +164,8 @@ AgentReport agent_report(const State& state, const StatusExtras& extras) {
         .build = extras.build,
         .feature_level = facts.settings.feature_level,
         .asks_first = facts.settings.policy.asks_first,
-        .repairs = waiting_repairs(state)};
+        .repairs = waiting_repairs(state),
+        .leader_site = facts.settings.leader_site};
     if (report.quota != Bytes{}) report.forecast = space_forecast(state);
     if (extras.etcd_pid != 0) report.etcd_pid = extras.etcd_pid;
     if (!extras.certificate.advice.empty()) report.certificate = extras.certificate;

@@ -229,6 +229,7 @@ struct JsonFields<agent::AgentReport> {
         field("feature_level", x.feature_level);
         field("asks_before_repairs", x.asks_first);
         field("waiting_repairs", x.repairs);
+        field("leader_site", x.leader_site, may_be_missing);
     }
 };
 
@@ -253,6 +254,7 @@ struct JsonFields<agent::MemberReport> {
         field("db_size_in_use_bytes", x.db_size_in_use);
         field("etcd_version", x.etcd_version);
         field("storage_version", x.storage_version);
+        field("site", x.site, may_be_missing);
     }
 };
 
@@ -475,6 +477,8 @@ struct JsonFields<agent::RecoveryOffer> {
         field("silent", x.plan.silent);
         field("gone", x.plan.gone);
         field("may_lose", x.plan.may_lose);
+        field("every_quorum_survives", x.plan.every_quorum_survives, may_be_missing);
+        field("gives_up", x.gives_up, may_be_missing);
         field("revision_raised_by", x.plan.bump);
         field("plan_id", x.plan.token);
         field("blocked_by", x.blocked_by);

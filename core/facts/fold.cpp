@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/facts/acknowledged.hpp"
 #include "core/facts/doubts.hpp"
 #include "core/facts/evidence.hpp"
 #include "core/facts/fold_outcome.hpp"
@@ -44,6 +45,8 @@ void begin_life(State& state, const AgentStarted& started) {
     if (state.restart.phase == RestartPhase::ending)
         fresh.facts.repairs.approvals = std::move(state.facts.repairs.approvals);
     fresh.facts.found_etcd = started.running;
+    if (started.running && started.running->pid == state.facts.etcd_pid)
+        fresh.facts.voters_reached = state.facts.voters_reached;
     fresh.facts.etcd_running = started.running.has_value();
     fresh.facts.etcd_pid = started.running ? started.running->pid : 0;
     state = std::move(fresh);
@@ -101,6 +104,7 @@ void fold_probe(State& state, const ReplicaProbed& seen) {
     probe.status = seen.status;
     probe.at = state.now;
     note_commit(state.facts, seen.status);
+    note_voters_reached(state.facts);
     correct_memories_of(state, seen.ordinal);
     note_largest_file(state.facts);
     note_service(state);
@@ -189,6 +193,18 @@ void note_life_elsewhere(State& state, Ordinal ordinal, const PeerFact& before,
         probe->quiet_since = state.now;
 }
 
+// A voter that has kept its vote for its site needs time to serve after its agent has returned. An
+// agent with a site is posted within two heartbeats, unless it was away.
+void note_return_to_site(State& state, const PeerReported& seen, const PeerFact& before) {
+    ProbeFact* probe = state.facts.probes.find(seen.from);
+    if (seen.report.site.empty() || probe == nullptr || healthy(probe->status)) return;
+    const Policy& policy = state.facts.settings.policy;
+    const Span gap = state.now - before.at;
+    if (gap > policy.heartbeat_period * 3 ||
+        (before.report.boot != seen.report.boot && gap >= policy.unresponsive_after))
+        probe->quiet_since = state.now;
+}
+
 bool remembers_less(const PeerReport& report, const PeerReport& earlier, Ordinal replica) {
     const Remembered* now = report.others.find(replica);
     const Remembered* then = earlier.others.find(replica);
@@ -215,6 +231,7 @@ void fold_report(State& state, const PeerReported& seen) {
     if (known_report.boot == seen.report.boot && seen.report.sequence <= known_report.sequence)
         return;
     note_return_of_peer(state, seen, fact);
+    note_return_to_site(state, seen, fact);
     // Within one life an agent forgets nothing, so a lower position is one that it has corrected.
     const bool is_same_life = known_report.boot == seen.report.boot;
     if (!lineage.value.empty()) known_report.lineage = lineage;
@@ -223,6 +240,7 @@ void fold_report(State& state, const PeerReported& seen) {
     known_report.reach = seen.report.reach;
     known_report.sync_time = seen.report.sync_time;
     known_report.feature_level = seen.report.feature_level;
+    known_report.site = seen.report.site;
     known_report.first_served = seen.report.first_served;
     // A later life cannot correct what it never knew. So `boot` stays that of the life which gave
     // the evidence about this volume, until the later life knows as much.
@@ -274,6 +292,7 @@ void fold_exit(State& state, const EtcdExited& seen) {
     facts.list_current = false;  // this replica's etcd no longer reports changes
     facts.etcd_pid = 0;
     facts.found_etcd.reset();
+    facts.voters_reached = {};
     facts.last_exit = seen.exit;
     facts.exited_at = state.now;
     ++facts.exits;
@@ -367,6 +386,9 @@ struct Fold {
     void operator()(const SyncsTimed& seen) const { state.facts.syncs = seen; }
     void operator()(const RepairsSet& seen) const {
         state.facts.settings.policy.asks_first = seen.asks_first;
+    }
+    void operator()(const LeaderSiteSet& seen) const {
+        state.facts.settings.leader_site = seen.site;
     }
     void operator()(const RepairApproved& seen) const {
         forget_approval(state.facts, seen.replica);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/limits.hpp"
+#include "core/facts/acknowledged.hpp"
 #include "core/facts/evidence.hpp"
 #include "core/facts/fold_record.hpp"
 #include "core/facts/history.hpp"
@@ -70,6 +71,7 @@ struct FoldResult {
     void operator()(const Nothing&) const {}
     void operator()(const DiskReport& report) const {
         if (done) state.facts.reach = reach_of(report, state.facts.settings);
+        if (done) add_voters(*state.facts.reach, report, state.facts);
         if (done) note_own_history(state.facts.history, report);
         if (done && (!state.facts.etcd_running || awaits_reattachment(state)))
             state.facts.disk = report;

@@ -130,6 +130,12 @@ RebuildLoss loss_by_backup(const Facts& facts) {
                             .backup = read ? std::optional(read->newest) : std::nullopt});
 }
 
+// By the record alone: a take-over needs an approval even if it loses nothing, because the other
+// side may take over too. The record must have a survivor.
+bool needs_no_approval(const Facts& facts) {
+    return rebuild_is_free(*plan_recovery(*facts.record), *facts.desired);
+}
+
 bool is_approved(const Facts& facts) {
     return facts.approved_token && approves_recovery(*facts.approved_token, *facts.record);
 }
@@ -142,7 +148,7 @@ std::optional<Rebuild> approved_rebuild(const State& state) {
     if (survivor_is_scaled_away(*plan, *facts.desired)) return std::nullopt;
     const Survivor& best = plan->survivors.front();
     const bool by_token = is_approved(facts);
-    const bool free = rebuild_is_free(*plan, *facts.desired) && !is_copy(facts) &&
+    const bool free = needs_no_approval(facts) && !is_copy(facts) &&
                       best.ordinal == facts.settings.self && facts.disk &&
                       facts.disk->last >= best.position && !sole_voter_is_starting(state);
     if (!by_token && facts.settings.policy.asks_first) return std::nullopt;
@@ -209,8 +215,7 @@ Cause cause_of_loss(const State& state) {
         return {why + "; the current recovery plan is not the one that was approved",
                 {"review the new plan; run", recover}};
     const Facts& facts = state.facts;
-    const bool would_be_free =
-        rebuild_is_free(*plan, *facts.desired) && best.ordinal == facts.settings.self;
+    const bool would_be_free = needs_no_approval(facts) && best.ordinal == facts.settings.self;
     const RebuildLoss loss = would_be_free ? loss_by_backup(facts) : RebuildLoss::none;
     // Each volume has reported, so none can come back with more.
     const bool all_are_there = plan->silent.empty() && plan->gone.empty();

@@ -9,6 +9,7 @@
 #include "core/rules/etcd_versions.hpp"
 #include "core/rules/intent.hpp"
 #include "core/rules/operations.hpp"
+#include "core/rules/sites.hpp"
 
 namespace quorate {
 namespace {
@@ -105,6 +106,7 @@ bool was_silent_too_long(const View& view) {
 }
 
 bool is_awaited(const View& view) { return keeps_its_vote(view.state, view.member); }
+bool its_site_needs_it(const View& view) { return site_needs_vote(view.state, view.member); }
 // Without the members of the older minor release, etcd would raise the cluster version. Then the
 // upgrade could not be reverted any more.
 bool holds_the_cluster_version(const View& view) {
@@ -161,7 +163,8 @@ constexpr Rule<MemberState, View> rules[] = {
     {M19,  failed,   serves_as_voter,     note_time, voting,   "the member resumed serving before it was removed"},
     {M20,  failed,   answers_as_learner,  note_time, learning, "the learner answered again before it was removed"},
     {M22,  failed,   agent_slept_since,   note_time, suspect,  "this agent was suspended, and the member may have served meanwhile; restarts the timeout"},
-    {M23,  failed,   leads_others,        note_time, suspect,  "other members follow this member as leader, so it is serving but unreachable from here"}
+    {M23,  failed,   leads_others,        note_time, suspect,  "other members follow this member as leader, so it is serving but unreachable from here"},
+    {M24,  failed,   its_site_needs_it,   note_time, suspect,  "the member's removal would now raise the cost of losing a site; it keeps its vote"}
 };
 // clang-format on
 

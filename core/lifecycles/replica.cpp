@@ -17,6 +17,7 @@
 #include "core/rules/operations.hpp"
 #include "core/rules/record_edits.hpp"
 #include "core/rules/repairs.hpp"
+#include "core/rules/take_over.hpp"
 #include "core/rules/volume_table.hpp"
 
 namespace quorate {
@@ -384,7 +385,7 @@ void rebuild(const State& state, ReplicaTurn& turn) {
     const Epoch epoch{record.epoch.value + 1};
     ask(state, turn,
         RebuildEtcd{epoch, next_token(record), address.name, address.peer_url,
-                    record.rebuild->bump});
+                    bump_of_rebuild(state)});
     turn.next.condemned = false;  // the rebuilt data belongs to a new member
 }
 void open_epoch(const State& state, ReplicaTurn& turn) {

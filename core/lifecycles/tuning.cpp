@@ -1,5 +1,6 @@
 #include "core/lifecycles/tuning.hpp"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -10,6 +11,7 @@
 #include "core/rules/intent.hpp"
 #include "core/rules/operations.hpp"
 #include "core/rules/record_edits.hpp"
+#include "core/rules/sites.hpp"
 #include "core/rules/slow_disks.hpp"
 #include "core/rules/space.hpp"
 
@@ -43,6 +45,9 @@ SlowDiskPlan plan_of(const State& state) {
         if (voter.leads) voter.sync_time = facts.syncs->median;
         if (peer != nullptr && peer->at >= facts.started_at)
             voter.sync_time = peer->report.sync_time;
+        // A faster disk in another site would get the leadership only to give it back.
+        if (is_in_leader_site(facts, self) && !is_in_leader_site(facts, member.ordinal))
+            voter.sync_time = facts.syncs->median;
         speeds.voters.push_back(voter);
     }
     return plan_for_slow_disks(speeds);
@@ -61,6 +66,24 @@ bool leaders_storage_fails(const State& state) {
            !content_is_doubted(facts) && !in_flight<HandOver>(state);
 }
 bool attempt_is_recent(const State& state) { return state.now < state.tuning.retry_at; }
+// Unlike a move for a slow disk, this does not wait for voters that are away: a site may be cut off
+// for hours. The successor must have served for a while, so that it has caught up.
+bool leads_from_another_site(const State& state) {
+    const Facts& facts = state.facts;
+    const Settings& settings = facts.settings;
+    if (settings.leader_site.empty() || settings.site == settings.leader_site ||
+        leader_of(facts) != settings.self || !facts.record)
+        return false;
+    const MemberState* successor = state.members.find(successor_of_own_member(state));
+    if (successor == nullptr || !is_in_leader_site(facts, successor->ordinal)) return false;
+    const Instant since = facts.probes.find(successor->ordinal)->healthy_since;
+    return !facts.record->turn && !is_adopting(facts.record) &&
+           running_operation(facts) == nullptr && !work_is_visible(state) &&
+           !content_is_doubted(facts) && !space_is_short(facts) && !facts.stop_requested &&
+           facts.halted_because.empty() && state.restart.phase == RestartPhase::idle &&
+           state.change.phase == ChangePhase::idle && !in_flight<HandOver>(state) &&
+           state.now >= std::max(awake_since(facts), since + settings.policy.stability_window);
+}
 bool another_disk_is_faster(const State& state) {
     return std::holds_alternative<LeadershipTransfer>(plan_of(state));
 }
@@ -94,6 +117,11 @@ void attempt(const State& state, Turn<TuningState>& turn, CommandBody command) {
 void hand_over(const State& state, Turn<TuningState>& turn) {
     attempt(state, turn, HandOver{std::get<LeadershipTransfer>(plan_of(state)).to});
 }
+void move_to_site(const State& state, Turn<TuningState>& turn) {
+    turn.next.retry_at = state.now + state.facts.settings.policy.heartbeat_period;
+    turn.detail = state.facts.settings.leader_site;
+    turn.commands.emplace_back(HandOver{successor_of_own_member(state)});
+}
 void step_down(const State& state, Turn<TuningState>& turn) {
     turn.next.handed_over_at = state.now;
     turn.detail = state.facts.health_problem;
@@ -120,14 +148,15 @@ using enum RuleId;
 
 // clang-format off
 constexpr Rule<TuningState> rules[] = {
-    // id  while      when                    do            then       because
-    {I05,  idle,      leaders_storage_fails,  step_down,    idle,      "this member leads, but its files are gone or its disk fails; hands the leadership over before etcd exits"},
+    // id  while      when                     do            then       because
+    {I05,  idle,      leaders_storage_fails,   step_down,    idle,      "this member leads, but its files are gone or its disk fails; hands the leadership over before etcd exits"},
     {wait, idle,      attempt_is_recent},
-    {I01,  idle,      another_disk_is_faster, hand_over,    idle,      "this member leads from a slow disk; hands the leadership to a voter whose disk is faster"},
-    {I02,  idle,      timeout_is_too_short,   prepare,      preparing, "the leader's disk is too slow for the election timeout, and no other is much faster; prepares a longer timeout"},
+    {I06,  idle,      leads_from_another_site, move_to_site, idle,      "this member leads, but is not in leader_site; hands the leadership to a voter there"},
+    {I01,  idle,      another_disk_is_faster,  hand_over,    idle,      "this member leads from a slow disk; hands the leadership to a voter whose disk is faster"},
+    {I02,  idle,      timeout_is_too_short,    prepare,      preparing, "the leader's disk is too slow for the election timeout, and no other is much faster; prepares a longer timeout"},
     {wait, preparing, command_is_under_way},
-    {I03,  preparing, generation_is_ready,    open_rollout, idle,      "writes a rolling restart with the longer election timeout to the record"},
-    {I04,  preparing, otherwise,              rest,         idle,      "the longer election timeout could not be prepared, or the cluster has changed; restarts nothing"},
+    {I03,  preparing, generation_is_ready,     open_rollout, idle,      "writes a rolling restart with the longer election timeout to the record"},
+    {I04,  preparing, otherwise,               rest,         idle,      "the longer election timeout could not be prepared, or the cluster has changed; restarts nothing"},
 };
 // clang-format on
 

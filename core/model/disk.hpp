@@ -77,6 +77,8 @@ struct DiskReport {
     // No lower than the revision after all of the log is applied; 0: unknown.
     Revision revision = {};
     std::vector<MemberId> marked_as_removed = {};  // those of `members` in bucket members_removed
+    // No entry of the log after this index changes the members, whether it is committed or not.
+    LogIndex last_member_change = {};
     bool operator==(const DiskReport&) const = default;
 };
 

@@ -118,6 +118,11 @@ struct SyncsTimed {
     Span election_timeout_max = {};  // 0: this place does not raise it
     bool operator==(const SyncsTimed&) const = default;
 };
+// The setting `leader_site` has changed while the agent runs.
+struct LeaderSiteSet {
+    std::string site;  // empty: any site may lead
+    bool operator==(const LeaderSiteSet&) const = default;
+};
 // An observation that a newer release wrote. The agent keeps its bytes and parks, because it cannot
 // know what it means.
 struct UnknownObservation {
@@ -181,7 +186,7 @@ using Observation = std::variant<AgentStarted, DesiredSeen, RecordSeen, ReplicaP
                                  EtcdExited, LeaseLost, TimerFired, StopRequested, RecoveryApproved,
                                  CommandEnded, UnknownObservation, PeerReported, OperationRequested,
                                  CancelRequested, HealthChecked, FormerDataSeen, SyncsTimed,
-                                 RepairsSet, RepairApproved, MaintenanceRequested>;
+                                 RepairsSet, RepairApproved, MaintenanceRequested, LeaderSiteSet>;
 
 struct Event {
     EventSeq seq;

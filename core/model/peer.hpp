@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "core/base/ids.hpp"
@@ -42,6 +43,10 @@ struct Reach {
     LogIndex commit;   // a quorum has had the entries up to here
     // DiskReport::revision, until the member has served again. Only if agents know of backups.
     Revision revision = {};
+    // Not empty: the log has every entry that its member has acknowledged, and these are the voters
+    // (core/facts/acknowledged.hpp).
+    std::vector<MemberId> voters = {};
+    LogIndex commit_seen = {};  // with `voters`: the highest commit that the agent saw of any voter
     bool operator==(const Reach&) const = default;
 };
 
@@ -58,6 +63,7 @@ struct PeerReport {
     LogPosition first_served = {};              // OwnHistory::first_served of the member in `self`
     std::optional<Span> sync_time = {};         // SyncsTimed::median; nullopt: not measured yet
     FeatureLevel feature_level = {};            // of the sender's build
+    std::string site = {};                      // Settings::site of the sender
     bool operator==(const PeerReport&) const = default;
 };
 

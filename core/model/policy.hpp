@@ -77,6 +77,8 @@ struct Settings {
     // On servers: a person has given this one up, and that replica has gone on without it.
     std::optional<Ordinal> given_up_by = {};
     FeatureLevel feature_level = {};  // of this agent's build
+    std::string site = {};            // of this replica (core/rules/sites.hpp); empty: it has none
+    std::string leader_site = {};     // the site that is to lead; empty: any site may lead
     bool operator==(const Settings&) const = default;
 
     // Ordinals from this number on have no address, and can be neither probed nor added.

@@ -182,6 +182,14 @@ struct StopLimit {
     bool operator==(const StopLimit&) const = default;
 };
 
+// What all voters had reached while the running etcd of this replica served. Only a replica with a
+// site notes it (core/facts/acknowledged.hpp).
+struct VotersReached {
+    LogIndex applied;  // by each voter; 0: this etcd has not served beside all voters
+    LogIndex commit;   // by any voter
+    bool operator==(const VotersReached&) const = default;
+};
+
 // The agent's knowledge, folded from its events. An instant beside a fact says how old it is.
 struct Facts {
     Settings settings;
@@ -262,6 +270,7 @@ struct Facts {
     std::string damage;                                    // HealthChecked::damage
     RepairFacts repairs;
     std::optional<StopLimit> stop_limit;
+    VotersReached voters_reached;
     bool operator==(const Facts&) const = default;
 };
 

@@ -12,7 +12,9 @@
 #include "core/rules/record_edits.hpp"
 #include "core/rules/repairs.hpp"
 #include "core/rules/revision_jump.hpp"
+#include "core/rules/sites.hpp"
 #include "core/rules/space.hpp"
+#include "core/rules/take_over.hpp"
 
 namespace quorate {
 namespace {
@@ -360,6 +362,7 @@ bool keeps_its_vote(const State& state, const MemberState& member) {
     const MemberList* list = newest_list(facts);
     const ProbeFact* probe = facts.probes.find(member.ordinal);
     if (list == nullptr || !facts.record || !facts.desired || probe == nullptr) return false;
+    if (site_needs_vote(state, member)) return true;
     if (!probe->status.machine_is_away || !facts.desired->includes(member.ordinal)) return false;
     for (const auto& [ordinal, entry] : facts.record->replicas)
         if (asks(entry) && facts.desired->includes(ordinal)) return false;
@@ -410,16 +413,25 @@ bool is_given_up(const Facts& facts, Ordinal replica) {
 }
 
 std::optional<RecoveryPlan> recovery_plan(const State& state) {
-    if (!state.facts.record) return std::nullopt;
-    auto plan = plan_recovery(*state.facts.record);
+    return state.facts.record ? recovery_plan(state, *state.facts.record) : std::nullopt;
+}
+
+std::optional<RecoveryPlan> recovery_plan(const State& state, const ClusterRecord& record) {
+    auto plan = plan_recovery(record);
+    if (!plan) return plan;
+    if (every_quorum_survives(state.facts, record, *plan)) {
+        plan->every_quorum_survives = true;
+        plan->may_lose = false;
+        plan->bump = {};
+        return plan;
+    }
     // Also when every member has reported: the record or a volume may have gone back unnoticed.
-    if (plan && plan->bump != LogIndex{})
+    if (plan->bump != LogIndex{})
         plan->bump.value += static_cast<std::uint64_t>(revision_jump(state.now));
     // The backup may be of a later epoch, which began with a jump of its own.
     const Revision stored = backup_read(state.facts).value_or(BackupRead{}).newest;
     const Revision own = own_revision(state.facts).value_or(Revision{});
-    if (plan && stored > own)
-        plan->bump.value += static_cast<std::uint64_t>(stored.value - own.value);
+    if (stored > own) plan->bump.value += static_cast<std::uint64_t>(stored.value - own.value);
     return plan;
 }
 

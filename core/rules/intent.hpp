@@ -65,5 +65,7 @@ bool is_given_up(const Facts& facts, Ordinal replica);
 
 // The plan for a rebuild that is ordered now; nullopt: no record, or no survivor in it.
 std::optional<RecoveryPlan> recovery_plan(const State& state);
+// The same for a record that is not written yet.
+std::optional<RecoveryPlan> recovery_plan(const State& state, const ClusterRecord& record);
 
 }  // namespace quorate

@@ -13,6 +13,7 @@
 #include "core/rules/maintenance.hpp"
 #include "core/rules/quorum.hpp"
 #include "core/rules/record_edits.hpp"
+#include "core/rules/sites.hpp"
 
 namespace quorate {
 namespace {
@@ -275,11 +276,14 @@ MemberId successor_of_own_member(const State& state) {
     const MemberList* list = newest_list(facts);
     if (list == nullptr || !facts.desired) return {};
     MemberId successor;
-    Instant latest;
+    std::pair<bool, Instant> best;
     for (const ListedMember& member : list->members) {
         const auto ordinal = reliable_replica_of(state, member, facts.settings.self);
-        if (!ordinal || facts.probes.find(*ordinal)->healthy_since <= latest) continue;
-        latest = facts.probes.find(*ordinal)->healthy_since;
+        if (!ordinal) continue;
+        const std::pair rank(is_in_leader_site(facts, *ordinal),
+                             facts.probes.find(*ordinal)->healthy_since);
+        if (rank <= best) continue;
+        best = rank;
         successor = member.id;
     }
     return successor;

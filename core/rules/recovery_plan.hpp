@@ -25,6 +25,8 @@ struct RecoveryPlan {
     bool may_lose = true;  // false: the record shows that the best survivor holds everything
     LogIndex bump;         // how far revisions are raised; recovery_plan() adds revision_jump()
     std::string token;     // a hash of all above but the bump, of the lineage and of the epoch
+    // Nothing is lost whatever the record shows, and `bump` is 0 (core/rules/take_over.hpp).
+    bool every_quorum_survives = false;
     bool operator==(const RecoveryPlan&) const = default;
 };
 

@@ -193,6 +193,7 @@ void describe(Fields<Facts>& fields) {
         .absent_when_fresh(&Facts::backup)
         .absent_when_fresh(&Facts::history)
         .absent_when_fresh(&Facts::repairs)
+        .absent_when_fresh(&Facts::voters_reached)
         .from(40, &Facts::learners_differed)
         .from(37, &Facts::peers)
         .from(42, &Facts::rebuild_seen_at)

@@ -39,12 +39,14 @@ bool has_recovered(const Episode& episode, Span since, std::uint8_t from, std::u
     return since >= step * (World::size + (place(order, from) + place(order, to)) % World::size);
 }
 
-bool cuts(const Episode& episode, Span since, std::uint8_t from, std::uint8_t to) {
+bool cuts(const Config& config, const Episode& episode, Span since, std::uint8_t from,
+          std::uint8_t to) {
     if (episode.fault == Fault::swizzle)
         return clogs(episode, since, from) || clogs(episode, since, to);
     if (episode.fault == Fault::half_open || episode.fault == Fault::one_way)
         return episode.one == from && episode.other == to;
-    if (episode.fault == Fault::take_over) return episode.one == from || episode.one == to;
+    if (episode.fault == Fault::take_over)
+        return config.share_a_site(episode.one, from) != config.share_a_site(episode.one, to);
     // `unnamed`: its name cannot be resolved. `no_names`: it cannot resolve any name.
     if (episode.fault == Fault::unnamed) return episode.one == to;
     if (episode.fault == Fault::no_names) return episode.one == from;
@@ -84,11 +86,12 @@ void Episodes::refresh_network() {
     bool moved = false;
     for (std::uint8_t from = 0; from < World::size; ++from) {
         for (std::uint8_t to = 0; to < World::size; ++to) {
-            const bool cut = from != to &&
-                             (!world_.names.finds(from, to) ||
-                              std::any_of(active_.begin(), active_.end(), [&](const Active& one) {
-                                  return cuts(one.episode, world_.kernel.now - one.since, from, to);
-                              }));
+            const bool cut =
+                from != to && (!world_.names.finds(from, to) ||
+                               std::any_of(active_.begin(), active_.end(), [&](const Active& one) {
+                                   return cuts(world_.config, one.episode,
+                                               world_.kernel.now - one.since, from, to);
+                               }));
             if (cut == !network.delivers(from, to)) continue;
             moved = true;
             if (cut)

@@ -29,8 +29,10 @@ void Oracles::issued(std::uint8_t agent, const Command& command) {
     intents_.issued(agent, command);
     check_restraint(agent, command);
     world_.attendant.check(agent, command);
-    if (const auto* removal = std::get_if<RemoveMember>(&command.body))
+    if (const auto* removal = std::get_if<RemoveMember>(&command.body)) {
+        check_cost_of_sites(agent, removal->member_id);
         removal_issued_[removal->member_id.value] = world_.kernel.now;
+    }
     if (std::holds_alternative<StopEtcd>(command.body)) operations_.stopping(agent);
     if (is_upkeep(command.body)) return;
     const std::int64_t minute = world_.kernel.now.us / minutes(1).us;
@@ -215,7 +217,8 @@ void Oracles::rebuilding(std::uint8_t o, const RebuildEtcd& how) {
     const ClusterId own = founded_as(volume.data->cluster);
     const bool missed_a_restore = restored_unaware_ != ClusterId{} && own != restored_unaware_;
     if (excused(Excuse::missed_restore, "S8", missed_a_restore)) highest_ = highest_of_[own];
-    if (first <= highest_.value)
+    // Without a bump the history stays, so the cluster may begin at its last revision.
+    if (first < highest_.value || (first == highest_.value && how.bump != LogIndex{}))
         report("S8", "the cluster rebuilt from " + name(Ordinal{o}) + " begins at revision " +
                          std::to_string(first) + " although revision " +
                          std::to_string(highest_.value) + " was acknowledged");

@@ -51,6 +51,7 @@ struct Impossible {
     std::string operator()(const FormerDataSeen&) const { return {}; }
     std::string operator()(const SyncsTimed&) const { return {}; }
     std::string operator()(const RepairsSet&) const { return {}; }
+    std::string operator()(const LeaderSiteSet&) const { return {}; }
     std::string operator()(const RepairApproved&) const { return {}; }
     std::string operator()(const MaintenanceRequested&) const { return {}; }
     std::string operator()(const UnknownObservation&) const { return {}; }

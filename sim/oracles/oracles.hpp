@@ -93,6 +93,9 @@ class Oracles : private PartOfWorld {
     void recorded(const ClusterRecord& record);
     void accept_loss(Ordinal survivor);       // an operator approved it with the token
     void no_loss_promised(Ordinal survivor);  // by a plan that an operator approves
+    // sites.cpp
+    void all_writes_promised(Ordinal survivor);  // by the plan of a take-over
+    void check_cost_of_sites(std::uint8_t agent, MemberId removed);
     void after_event();
     void audit();
     void finish();  // checks S4 for the last leader, and S17

@@ -78,6 +78,11 @@ void read_log(const EtcdData& data, DiskReport& report) {
     report.last = data.last();
     report.first_index = LogIndex{data.log.empty() ? 0U : 1U};
     report.commit = LogIndex{data.commit};
+    for (std::size_t i = 0; i < data.log.size(); ++i)
+        if (const EntryKind kind = data.log[i].kind;
+            kind == EntryKind::add_voter || kind == EntryKind::add_learner ||
+            kind == EntryKind::promote || kind == EntryKind::remove)
+            report.last_member_change = LogIndex{i + 1};
     const auto writes = std::ranges::count(data.log, EntryKind::write, &LogEntry::kind);
     report.revision =
         Revision{static_cast<std::int64_t>(data.revision_base + data.kept.size()) + writes + 1};

@@ -11,6 +11,7 @@
 //   year 2027                           by the agents' clocks; otherwise 1970
 //   begin restore                       the cluster begins with a restore instead of being founded
 //   place servers                       no host keeps the record (sim/world/servers.hpp)
+//   sites 2 · leader-site a             replicas take turns in the sites a, b and c
 //   begin adoption                      on servers: etcd runs without agents (sim/world/owner.hpp)
 //   replicas N parallel|ordered         the last line of the setting: the world begins
 //   tape                                a drawn or reduced life (sim/tape): what does not apply is
@@ -36,6 +37,7 @@
 //   expect adopted N                    so many members, and no more, are adopted after a minute
 //   expect survivor N                   a parked agent names it
 //   expect set-aside N REASON           the volume holds data set aside for that reason
+//   expect whole-plan yes|no            an agent's plan says that every quorum had a survivor
 //   expect loss-in-backup               the backup shows writes that the cluster has lost
 //   expect nothing set-aside
 //   expect epoch N · expect voters N · expect no leader · expect writes
@@ -60,6 +62,7 @@
 
 #include "core/base/names.hpp"
 #include "core/rules/etcd_versions.hpp"
+#include "core/rules/intent.hpp"
 #include "core/rules/migration_mark.hpp"
 #include "sim/report/milestones.hpp"
 #include "sim/run/run.hpp"
@@ -153,6 +156,10 @@ class Runner {
             config_.owner_removes = true;
         } else if (what == "place" && value == "servers") {
             config_.place = PlaceKind::servers;
+        } else if (what == "sites" && number(value)) {
+            config_.sites = static_cast<std::uint32_t>(*number(value));
+        } else if (what == "leader-site") {
+            config_.leader_site = value;
         } else if (what == "grace" && parse_span(value)) {
             config_.pod_grace = *parse_span(value);
         } else if (what == "replicas" && number(value)) {
@@ -426,6 +433,7 @@ class Runner {
         if (what == "survivor")
             return parked_within(seconds(30), "best survivor is replica " + value);
         if (what == "set-aside") return set_aside(words);
+        if (what == "whole-plan") return whole_plan(value == "yes");
         if (what == "loss-in-backup") return loss_in_backup();
         if (what == "nothing") return nothing_set_aside();
         if (what == "no") return world_->cluster.able_leader() ? "a member leads" : "";
@@ -457,6 +465,15 @@ class Runner {
         if (what == "backup" && n) return backup_of(*n);
         if (what == "ready" || what == "unready") return says_ready(words, what == "ready");
         return "unknown expectation";
+    }
+
+    std::string whole_plan(bool expected) const {
+        const auto offers = [](const auto& agent) {
+            const auto plan = agent->alive() ? recovery_plan(agent->state()) : std::nullopt;
+            return plan && plan->every_quorum_survives;
+        };
+        if (std::ranges::any_of(world_->agents, offers) == expected) return {};
+        return expected ? "no agent has such a plan" : "an agent has such a plan";
     }
 
     std::string repair_waits(std::optional<std::uint64_t> expected) const {

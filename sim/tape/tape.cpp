@@ -401,6 +401,38 @@ const std::vector<Version>& simulated_versions() {
     return versions;
 }
 
+// Mostly equal halves, where a take-over can lose nothing. A site is lost in one of three ways.
+static void draw_sites(const TapeOptions& options, Tape& tape, Span begin) {
+    static constexpr std::pair<std::uint32_t, std::uint32_t> layouts[] = {
+        {2, 2}, {2, 2}, {4, 2}, {4, 2}, {4, 2}, {3, 2}, {5, 2}, {5, 3}};
+    Draws draws(options.seed + (1ULL << 52));
+    const auto [replicas, sites] = layouts[draws.below(std::size(layouts))];
+    if (options.replicas == 0) tape.replicas = replicas;
+    tape.sites = sites;
+    if (draws.chance(50)) tape.leader_site = draws.chance(50) ? "a" : "b";
+    const auto site = static_cast<std::uint8_t>(draws.below(sites));
+    const Span at = draws.between(begin, tape.faults_end);
+    const Span lasts = draws.between(seconds(20), minutes(2));
+    const std::uint64_t way = draws.below(3);
+    if (way == 0 && tape.place == PlaceKind::servers) {
+        tape.episodes.push_back({.fault = Fault::take_over, .one = site, .at = at, .lasts = lasts});
+        return;
+    }
+    Episode cut{.fault = Fault::partition, .at = at, .lasts = lasts};
+    for (std::uint8_t o = 0; o < World::size; ++o) {
+        (o % sites == site ? cut.left : cut.right) |= static_cast<std::uint16_t>(1U << o);
+        if (way != 1 && o % sites == site)
+            tape.episodes.push_back({.fault = Fault::hold, .one = o, .at = at, .lasts = lasts});
+    }
+    if (way == 1)
+        tape.episodes.push_back(cut);
+    else
+        tape.episodes.push_back(
+            {.fault = Fault::approve,
+             .at = std::min(at + draws.between(seconds(14), lasts), tape.faults_end),
+             .lasts = {}});
+}
+
 Tape draw_tape(const TapeOptions& options) {
     static constexpr std::uint32_t sizes[] = {3, 1, 3, 5, 3, 2, 3, 4, 7};
     Draws draws(options.seed + (1ULL << 63));
@@ -432,6 +464,7 @@ Tape draw_tape(const TapeOptions& options) {
         const Span moments[] = {{}, faults_begin, draws.between(faults_begin, tape.faults_end)};
         tape.idle_after = moments[draws.below(std::size(moments))];
     }
+    if (options.has_sites) draw_sites(options, tape, faults_begin);
     Writer(options, tape).write(faults_begin, tape.faults_end);
     return tape;
 }
@@ -453,6 +486,8 @@ Config config_of(const Tape& tape) {
     config.policy.compacts = tape.compacts;
     config.policy.asks_first = config.is_attended = tape.asks_first;
     config.idle_after = tape.idle_after;
+    config.sites = tape.sites;
+    config.leader_site = tape.leader_site;
     config.pod_grace = tape.pod_grace.value_or(config.pod_grace);
     // As many as the jump of a rebuild covers, if its survivor misses every write of this life.
     const std::int64_t writes_most = 2 * (tape.faults_end + minutes(1)).us / seconds(1).us;
@@ -469,6 +504,8 @@ std::string text_of(const Tape& tape, const std::string& claim) {
          << (tape.place == PlaceKind::servers ? "\nplace servers" : "")
          << (tape.adopts ? "\nbegin adoption" : "") << (tape.owner_removes ? "\nhook removes" : "")
          << (tape.asks_first ? "\nrepairs ask" : "")
+         << (tape.sites != 0 ? "\nsites " + std::to_string(tape.sites) : "")
+         << (tape.leader_site.empty() ? "" : "\nleader-site " + tape.leader_site)
          << (tape.addresses_change ? "\naddresses change" : "")
          << (tape.idle_after ? "\nidle-after " + text_of(*tape.idle_after) : "")
          << (tape.pod_grace ? "\ngrace " + text_of(*tape.pod_grace) : "") << "\nreplicas "
@@ -514,6 +551,10 @@ class Reader {
             tape_.compacts = value != "off";
         else if (words[0] == "repairs")
             tape_.asks_first = value == "ask";
+        else if (words[0] == "sites")
+            tape_.sites = static_cast<std::uint32_t>(std::strtoul(value.c_str(), nullptr, 10));
+        else if (words[0] == "leader-site")
+            tape_.leader_site = value;
         else if (words[0] == "addresses" && value == "change")
             tape_.addresses_change = true;
         else if (words[0] == "idle-after" && parse_span(value))

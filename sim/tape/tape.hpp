@@ -26,6 +26,8 @@ struct Tape {
     bool adopts = false;    // Config::adopts, by a person who tries at random
     bool owner_removes = false;
     bool asks_first = false;  // Policy::asks_first, and Config::is_attended
+    std::uint32_t sites = 0;  // Config::sites
+    std::string leader_site;
     bool addresses_change =
         false;  // with each start, which etcd may take badly (Cluster::connected)
     std::optional<Span> idle_after;  // Config::idle_after
@@ -48,6 +50,7 @@ struct TapeOptions {
     bool adopts = false;
     bool is_in_vcluster = false;  // pods are Parallel, and have 15 s to end
     bool asks_first = false;
+    bool has_sites = false;  // and a site is cut off or lost
 };
 Tape draw_tape(const TapeOptions& options);
 

@@ -59,6 +59,8 @@ Settings Agent::settings() const {
         settings.given_up_by = server->given_up_by.replica;
     settings.generation = generation_;
     settings.feature_level = installed_build_;
+    settings.site = world_.config.site_of(self_);
+    settings.leader_site = world_.config.leader_site;
     if (flaw_ == GenerationFlaw::unreadable) settings.generation_failure = "its file is damaged";
     if (world_.config.begins_with_data) settings.begins_with = "restore of the first snapshot";
     return settings;

@@ -121,6 +121,7 @@ void Agent::write_report(PeerReport& report) {
     report.reach = reach_so_far();
     report.sync_time = posted_syncs_ ? std::optional(posted_syncs_->median) : std::nullopt;
     report.feature_level = state().facts.settings.feature_level;
+    report.site = world_.config.site_of(self_);
     report.first_served = first_served_of(state().facts, own_);
     report.content = own_finding(state(), now());
     report.others.clear();
@@ -193,7 +194,8 @@ void Agent::receive_report(std::uint8_t from, const PeerReport& report) {
     const bool grown =
         peer.posted && (peer.posted->self != report.self || peer.posted->others != report.others ||
                         peer.posted->content != report.content);
-    const bool due = grown && now >= peer.posted_at + world_.config.policy.heartbeat_period;
+    const bool due = (grown || !report.site.empty()) &&
+                     now >= peer.posted_at + world_.config.policy.heartbeat_period;
     if (!std::exchange(peer.asked, false) && !changed && !due) return;
     peer.posted = report;
     peer.posted_identities = last_report_;

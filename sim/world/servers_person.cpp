@@ -158,8 +158,12 @@ void Servers::take_over(std::uint8_t o) {
         return submit(o, unawaited, consensus::GiveUpAcceptors{missing}, seconds(30));
     }
     const Agent& agent = *world_.agents[o];
+    const auto is_near = [&](const consensus::AcceptorName& one) {
+        return world_.config.share_a_site(o, one.replica.value);
+    };
     if (agent.alive() && agent.state().cluster.phase == ClusterPhase::parked &&
-        newest_.acceptors.size() == 1 && is_acceptor(o) && newest_.rank.give_ups > 0) {
+        std::ranges::all_of(newest_.acceptors, is_near) && is_acceptor(o) &&
+        newest_.rank.give_ups > 0) {
         world_.say("PERSON approves the rebuild");
         has_approved_[o] = world_.approve_rebuild();
     }

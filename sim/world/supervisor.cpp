@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/parked.hpp"
+#include "core/rules/intent.hpp"
 #include "core/rules/recovery_plan.hpp"
 #include "sim/world/statefulset.hpp"
 #include "sim/world/world.hpp"
@@ -373,7 +374,13 @@ bool World::approve_rebuild() {
     const auto plan = plan_recovery(*store.record);
     if (!plan) return false;
     const auto& best = plan->survivors.front();
-    if (plan->may_lose)
+    const auto offers_whole_take_over = [&](const auto& agent) {
+        const auto offered = agent->alive() ? recovery_plan(agent->state()) : std::nullopt;
+        return offered && offered->token == plan->token && offered->every_quorum_survives;
+    };
+    if (std::ranges::any_of(agents, offers_whole_take_over))
+        oracles.all_writes_promised(best.ordinal);
+    else if (plan->may_lose)
         oracles.accept_loss(best.ordinal);
     else
         oracles.no_loss_promised(best.ordinal);

@@ -60,12 +60,21 @@ struct Config {
     bool is_attended = false;  // a person approves repairs without being asked (Attendant::tick)
     Span stop_wait = {};       // StopRequested::waits_at_most
     OwnerHabit owner_habit = OwnerHabit::waits;
+    std::uint32_t sites = 0;  // replicas take turns in so many sites, named a, b and c; 0: none
+    std::string leader_site;  // Settings::leader_site
     Onlooker* onlooker = nullptr;  // must outlive the world
     std::vector<Released>* released_into = nullptr;
     // For tests of the oracles: another core, and an engine that does not store its journal.
     Step (*step)(State, const Event&) = &quorate::step;
     bool forgets_to_commit = false;
     bool leaps = true;
+
+    std::string site_of(std::uint32_t replica) const {
+        return sites == 0 ? "" : std::string(1, static_cast<char>('a' + replica % sites));
+    }
+    bool share_a_site(std::uint32_t one, std::uint32_t other) const {
+        return one == other || (sites != 0 && one % sites == other % sites);
+    }
 
     // A read that etcd's authentication denies has passed a quorum, so the member counts as serving
     // [etcd::Client::status]. Without TLS, etcd 3.6 denies the agent even its status, and then no

@@ -71,10 +71,22 @@ proven_elsewhere = {
   'PublicCases.Kubernetes89595*': 'SnapshotsOfOneRelease.BringBackAClusterThatLostAllItsVolumes',
   'PublicCases.Omni3300*': 'SnapshotsOfOneRelease.AreBegunWithAgainAfterAKill',
   'PublicCases.Rancher42472OnlyThePlannedContentIsRestored': 'RightBackup.IsTheOneThatWasPlanned',
-  'Scaling.GrowsByLearnersFromOneToFiveAndShrinksAgain': 'Scaling.RetainedVolumesAreSetAsideAndNeverJoinAgain, and Scaling.AStuckLearnerDoesNotBlockAnotherOne',
+  'Scaling.GrowsByLearnersFromOneToFiveAndShrinksAgain': 'Scaling.RetainedVolumesAreSetAsideAndNeverJoinAgain',
   'Scaling.ThreeToOneInOneStep': 'Task.ScaleRemovesMembersAndKeepsAllWrites',
   'Space.ADatabaseFullOfOldRevisionsGetsRoomAgain': 'Space.AFullDatabaseGetsRoomWhileAMemberStaysAway',
 }
+
+# Cases that wait or write for a minute or more on a slow machine. With them, `--full` would take over 90 minutes
+# there. `--full` keeps other cases of each subject.
+slow_cases = [
+  'Damage.ACorruptAlarmEnds*', 'Damage.AFlippedBitUnderARunningEtcd*', 'Damage.AMissingDbWhoseLogWasCompacted*',
+  'Damage.AnEmptiedVolumeIsFilledAgainWhileNothing*', 'Damage.DataOnWhichEtcdKeepsExiting*',
+  'Death.*ThatStandsStillBeyondTheLimit*', 'Discontinuity.VolumesThatAreMountedTooLate*',
+  'Etcd/Snapshots.AreRestoredByEtcdsOwnTools/v3_4', 'QuorumLoss.TwoWipedWhileTheThirdIsDown*',
+  'Record.CopiesThatAreLostOrForged*', 'Record.ThatWentBackOnAllServers*', 'Restore.EndsWithoutItsCommand*',
+  'Returning.AMajorityOfLostDirectories*', 'Scaling.AStuckLearner*', 'Scaling.AVoterOfNoReplica*',
+  'Space.EachMemberIsDefragmented*', 'Space.HistoryIsCompactedBefore*',
+]
 
 # `--full` takes each other case once, a quarter of them on each of four releases. Where etcd itself differs between
 # releases, the suite xv tests each of them.
@@ -82,7 +94,7 @@ foreach shard : range(8)
   release = ['3.4', '3.5', '3.6', '3.7'][shard % 4]
   test(f'e2e-@release@-@shard@', e2e_tests,
     suite: 'e2e',
-    args: '--gtest_filter=-Upgrade*:Long*:' + ':'.join(proven_elsewhere.keys()),
+    args: '--gtest_filter=-Upgrade*:Long*:' + ':'.join(proven_elsewhere.keys() + slow_cases),
     env: {'QUORATE_E2E_ETCD': release, 'QUORATE_BINARY': quorate.full_path(),
       'GTEST_TOTAL_SHARDS': '8', 'GTEST_SHARD_INDEX': shard.to_string()},
     depends: quorate,
@@ -126,9 +138,11 @@ test('e2e-history', executable('history', 'history_test.cpp',
 # The backup on the replicas' own disks. The case with a small disk mounts one, so it has a process of its own.
 local_backup_tests = executable('local_backup', 'local_backup_test.cpp',
   include_directories: root, link_with: e2e_cluster, dependencies: [gtest_main_light, json, threads])
-foreach name, cases : {'local-backup': 'LocalBackup.*', 'local-backup-small-disk': 'SmallDisk.*', 'local-backup-long': 'Long*'}
+slow_local_backup = 'LocalBackup.StaysWithinItsShare*'
+foreach name, cases : {'local-backup': 'LocalBackup.*-' + slow_local_backup, 'local-backup-small-disk': 'SmallDisk.*',
+    'local-backup-long': 'Long*:' + slow_local_backup}
   test('e2e-' + name, local_backup_tests,
-    suite: cases == 'Long*' ? ['e2e', 'long'] : ['e2e'],
+    suite: name.endswith('-long') ? ['e2e', 'long'] : ['e2e'],
     args: '--gtest_filter=' + cases,
     env: {'QUORATE_E2E_ETCD': '3.6', 'QUORATE_BINARY': quorate.full_path()},
     depends: quorate,
@@ -155,7 +169,10 @@ endforeach
 
 # These go from one release to the next, so they need several. Only `--long` builds the old release of 3.5.
 # Upgrade.MembersThatTheDatabaseMarksAsRemovedReach36 also takes all members from 3.5 to 3.6 at once.
-long_upgrades = 'UpgradeFromOldRelease.*:Upgrade.AllAtOnceFrom35To36'
+long_upgrades = ':'.join([
+  'UpgradeFromOldRelease.*', 'Upgrade.AllAtOnceFrom35To36', 'Upgrade.OneCommandGoesBackFrom36To35*',
+  'Upgrade.ALogThat35Began*', 'Upgrade.ReplicasWithoutAQuorum*', 'Upgrade.AQuestionAboutUsers*',
+])
 foreach name, cases : {'upgrade': 'Upgrade*-' + long_upgrades, 'upgrade-long': long_upgrades}
   test('e2e-' + name, e2e_tests,
     suite: name == 'upgrade' ? ['e2e'] : ['e2e', 'long'],

@@ -31,7 +31,7 @@ constexpr std::pair<const char*, const char*> value_names[] = {
     {"RELEASE|PATH", " --etcd --through "},
     {"NAME",
      " --name --unit --user --group --cluster --context --namespace --as --as-group "
-     "--statefulset --kube-namespace --tls-san --cut-off --etcd-user "},
+     "--statefulset --kube-namespace --tls-san --cut-off --etcd-user --site "},
     {"URL", " --server --endpoint --datastore-endpoint "},
     {"ADDRESS", " --bind --advertise --metrics "},
     {"TOKEN", " --token "},

@@ -35,6 +35,7 @@ Result<sim::RunOptions> options_of(const LifeArguments& asked) {
     options.idles = asked.idles;
     options.is_in_vcluster = asked.is_in_vcluster;
     options.asks_first = asked.asks_first;
+    options.has_sites = asked.has_sites;
     if (asked.is_in_vcluster && (asked.servers || asked.adopts))
         return bad_input("--vcluster: does not go with --servers or --adopting");
     if (asked.until.is_given()) options.until = asked.until;
@@ -83,6 +84,7 @@ void LifeArguments::add_options(const Verb& verb) {
     verb.add_flag("--idle", idles, "clients never write, or stop before the faults end");
     verb.add_flag("--vcluster", is_in_vcluster, "pods have 15 s to end, as in vCluster");
     verb.add_flag("--asking", asks_first, "repairs wait for approvals, and there are maintenances");
+    verb.add_flag("--sites", has_sites, "replicas are in two or three sites, of which one is lost");
 }
 
 unsigned processors() { return std::max(1U, std::thread::hardware_concurrency()); }

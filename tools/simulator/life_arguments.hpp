@@ -24,6 +24,7 @@ struct LifeArguments {
     bool idles = false;
     bool is_in_vcluster = false;
     bool asks_first = false;
+    bool has_sites = false;
 
     // All but the seed and the tape.
     void add_options(const Verb& verb);

@@ -99,6 +99,7 @@ Result<std::unique_ptr<agent::Place>> PodPlace::open(const std::filesystem::path
     const Pod pod = QUORATE_TRY(this_pod());
     const auto client = QUORATE_TRY(api_client());
     config.self = pod.self;
+    config.site = agent::site_named(variable("QUORATE_SITE")).value_or("");
     config.home = pod.names.space + "/" + pod.names.statefulset;
     config.paths = paths_of(pod);
     config.network = network_of(pod);
@@ -119,7 +120,7 @@ Result<std::unique_ptr<agent::Place>> PodPlace::open(const std::filesystem::path
     config.backup = backup_spec_of(file.parent_path(), client, pod.names, pod.name());
     config.second_backup = second_backup_spec_of(*config.backup, client, pod.names);
     config.certificates = certificates_of(pod, client);
-    config.read_asks_first = agent::reader_of_repairs(
+    config.read_live_settings = agent::reader_of_live_settings(
         file, [file](const std::string&) { return vcluster::read_config(file); });
     return std::make_unique<PodPlace>(Spec{client, pod, config, warn,
                                            machine::Seal(config.paths.pki, warn), configured.etcd,

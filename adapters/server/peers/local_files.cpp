@@ -67,6 +67,7 @@ struct quorate::JsonFields<quorate::servers::ServerOptions> {
         field("port_base", x.port_base, may_be_missing);
         field("is_adopted", x.is_adopted, may_be_missing);
         field("is_on_loopback", x.is_on_loopback, may_be_missing);
+        field("site", x.site, may_be_missing);
     }
 };
 

@@ -33,6 +33,7 @@ struct ServerOptions {
     std::uint16_t port_base = 0;
     bool is_adopted = false;      // etcd has the names and ports of its owner
     bool is_on_loopback = false;  // of `quorate up`: members are named by loopback_address()
+    std::string site = {};        // empty: it has none
     bool operator==(const ServerOptions&) const = default;
 };
 

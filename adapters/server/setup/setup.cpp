@@ -142,6 +142,7 @@ std::string setup_text(const Setup& setup) {
     // A server of 1df5d050 refuses a key that it does not know, and a missing key has its default.
     if (setup.choices.local_backup) written.settings.erase("local_backup");
     if (!setup.choices.policy.asks_first) written.settings.erase("repairs");
+    if (setup.choices.leader_site.name.empty()) written.settings.erase("leader_site");
     if (setup.choices.stop_wait == agent::Choices().stop_wait) written.settings.erase("stop_wait");
     if (setup.choices.metrics_address == agent::MetricsAddress())
         written.settings.erase("metrics_address");

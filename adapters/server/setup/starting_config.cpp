@@ -175,7 +175,7 @@ Result<agent::AgentConfig> starting_config(const Layout& layout, Ordinal self,
     config.backup = backup_spec_of(layout, self, config.etcd, agent::BackupSlot::first);
     config.second_backup = backup_spec_of(layout, self, config.etcd, agent::BackupSlot::second);
     config.restore = restore_spec_of(layout, self);
-    config.read_asks_first = agent::reader_of_repairs(
+    config.read_live_settings = agent::reader_of_live_settings(
         layout.setup(),
         [layout](const std::string& text) { return parse_setup(text, layout.setup()); });
     return config;

@@ -20,6 +20,7 @@ struct RebuildWitnesses {
     // A member's volume is there, and is not what the record has of it. Whatever put an old copy in
     // its place may have done the same to the record.
     bool has_unexpected_volume = false;
+    bool every_quorum_survives = false;  // this evidence does not come from the record
 };
 
 enum class RebuildLoss : std::uint8_t {
@@ -32,6 +33,7 @@ enum class RebuildLoss : std::uint8_t {
 constexpr RebuildLoss loss_of_rebuild(const RebuildWitnesses& witnesses) {
     const bool is_compared = witnesses.backup && witnesses.survivor;
     if (is_compared && *witnesses.backup > *witnesses.survivor) return RebuildLoss::certain;
+    if (witnesses.every_quorum_survives) return RebuildLoss::none;
     if (witnesses.record_allows_loss) return RebuildLoss::possible;
     if (witnesses.has_unexpected_volume) return RebuildLoss::unknown;
     return is_compared || !witnesses.has_backup ? RebuildLoss::none : RebuildLoss::unknown;

@@ -404,11 +404,12 @@ topologySpreadConstraints:
 {{- end -}}
 
 {{/* Changes when the agents must read their file again. Replicas are not part of it: the agents see them
-     in the StatefulSet, and scaling restarts no pod. The agents read `repairs` again while they run. */}}
+     in the StatefulSet, and scaling restarts no pod. The agents read `repairs` and `leader_site` again
+     while they run. */}}
 {{- define "quorate.configHash" -}}
 {{- $config := include "quorate.config" . | fromYaml -}}
 {{- $_ := unset $config.controlPlane.statefulSet "highAvailability" -}}
-{{- with $config.quorate.settings }}{{ $_ = unset . "repairs" }}{{ end -}}
+{{- with $config.quorate.settings }}{{ $_ = unset . "repairs" }}{{ $_ = unset . "leader_site" }}{{ end -}}
 {{- toYaml $config | sha256sum | trunc 16 -}}
 {{- end -}}
 

@@ -360,7 +360,8 @@ TEST_P(Questions, OnlyTheOfferedPlanIsApproved) {
         if (token == "good") return {};
         return failure_of(FailureCause::too_early, "not yet");
     };
-    const auto running = start_agent({.recovery_plan = [&] { return offer; }, .approve = approve});
+    const auto running =
+        start_agent({.recovery_plan = [&](const auto&) { return offer; }, .approve = approve});
     EXPECT_TRUE(ask_once(Approve{must(ask_once(RecoveryPlan{})).plan.token}));
     const Failure failure = failure_in(ask_once(Approve{"bad"}));
     EXPECT_EQ(failure.kind, FailureKind::refused);

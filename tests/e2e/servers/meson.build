@@ -10,16 +10,23 @@ servers_tests = executable('servers',
   'limits_test.cpp',
   'clients_test.cpp',
   'holds_test.cpp',
+  'sites_test.cpp',
   include_directories: root, override_options: together,
   cpp_args: '-DQUORATE_SHIFTED_CLOCK="' + shifted_clock.full_path() + '"',
   link_depends: shifted_clock,
   link_with: [e2e_support, adapters_server_place],
   dependencies: [gtest_main_light, gmock, json, threads])
 
+# As `slow_cases` in ../meson.build.
+slow_on_servers = ':'.join([
+  'ClaimsOfServers.FailWhileOneServer*', 'ClaimsOfServers.FailWhileAPort*', 'ClaimsOfServers.FailWhileThePath*',
+  'ClaimsOfAHarmedStore.*IfItWasEmptied', 'HeldServers.KeepTheirMember*', 'OperatedServers.SalvageTheBestCopy*',
+])
+
 # This case does not apply to etcd 3.4, which one of the two shards runs.
 with_etcdutl = 'ClaimsOfServers.FailWhileARestoreWouldLackEtcdutl'
 foreach part : range(2)
-  test('e2e-servers-@0@'.format(part), servers_tests, suite: 'e2e', args: '--gtest_filter=-Long*:' + with_etcdutl,
+  test('e2e-servers-@0@'.format(part), servers_tests, suite: 'e2e', args: f'--gtest_filter=-Long*:@with_etcdutl@:@slow_on_servers@',
     env: {'QUORATE_E2E_ETCD': ['3.4', '3.6'][part], 'QUORATE_BINARY': quorate.full_path(),
       'GTEST_TOTAL_SHARDS': '2', 'GTEST_SHARD_INDEX': part.to_string()},
     depends: quorate, priority: 1, timeout: 1500)

@@ -43,12 +43,17 @@ class ServerRemote final : public LocalRemote {
     std::string how_to_reach_others() const override;
     Result<ClusterStatus> status() override;
     Result<void> check_may_rebuild() const override;
+    std::vector<std::string> servers_to_give_up() override;
+    Result<bool> give_up(const std::vector<std::string>& names) override;
     Result<std::unique_ptr<questions::Line>> line_to(Ordinal replica) const override;
 
     // Calls the other servers, and says why the servers in `lost` must not be given up, with the
     // next step.
     std::optional<std::string> refusal_of_give_up(const std::vector<Ordinal>& lost,
                                                   const consensus::ServerView& view);
+
+    // For a change of the list of servers that has failed.
+    std::unexpected<Failure> not_changed(const std::string& subject, Failure failure) const;
 
     // To the server of another replica. Several threads may call, each for its own replica.
     Result<std::string> post(Ordinal replica, std::string_view path, std::string body,

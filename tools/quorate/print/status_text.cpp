@@ -8,6 +8,7 @@
 #include "adapters/status/claims.hpp"
 #include "adapters/status/repairs.hpp"
 #include "adapters/status/second_store.hpp"
+#include "adapters/status/sites.hpp"
 #include "adapters/status/tolerance.hpp"
 #include "core/explain.hpp"
 #include "core/rules/etcd_versions.hpp"
@@ -347,7 +348,8 @@ std::string render_unresolved(const MemberReports& members) {
 }
 
 std::string render_troubles(const agent::ClusterStatus& status) {
-    std::string text = render_builds(status.members) + render_downgrade(status);
+    std::string text =
+        agent::render_sites(status) + render_builds(status.members) + render_downgrade(status);
     for (const MemberReport& member : status.members) {
         if (!member.agent) continue;
         const auto add = [&](const NextStep& trouble) {

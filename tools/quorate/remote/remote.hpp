@@ -71,6 +71,11 @@ class Remote {
     // Refused: something else must be mended before agents can rebuild the cluster. Several threads
     // may call.
     virtual Result<void> check_may_rebuild() const { return {}; }
+    // The servers that a take-over here would give up. Empty: a majority of the servers answers,
+    // they must not be given up, or this server has no site.
+    virtual std::vector<std::string> servers_to_give_up() { return {}; }
+    // Refused unless exactly these are missing. False: they were given up already.
+    virtual Result<bool> give_up(const std::vector<std::string>&) { return false; }
     // How long to pause between two questions, after having waited for this long.
     virtual Span polling_pause(Span waited) const = 0;
     // A folder of the cluster on this machine with room for a database. nullopt: it has none.

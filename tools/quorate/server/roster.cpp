@@ -10,7 +10,6 @@
 #include "adapters/server/peers/network.hpp"
 #include "adapters/server/peers/other_servers.hpp"
 #include "adapters/server/server.hpp"
-#include "core/consensus/give_up.hpp"
 #include "tools/quorate/clients/renewal.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/places/server.hpp"
@@ -41,15 +40,6 @@ std::unexpected<Failure> no_such_server(const consensus::SharedState& state,
     for (const auto& [replica, server] : state.servers)
         known += (known.empty() ? "" : ", ") + server.name;
     return bad_input("there is no server " + name + "; the cluster has " + known);
-}
-
-std::unexpected<Failure> not_changed(const ServerRemote& target, const std::string& subject,
-                                     Failure failure) {
-    failure.where = subject;
-    failure.what += failure.kind == FailureKind::unknown ? "; it may still happen, so see "
-                                                         : "; nothing was changed. See ";
-    failure.what += target.command("status");
-    return from_cluster(std::move(failure));
 }
 
 // The server does that itself if it runs.
@@ -143,7 +133,7 @@ Result<Outcome> remove_server(const machine::Layout& layout, const std::string& 
     const auto after = reply ? servers::state_after(*reply) : std::unexpected(reply.error());
     // A server without a member may have stopped before it could answer.
     if (!after && !servers::is_marked_as_removed(layout))
-        return not_changed(target, "removal of server " + name, after.error());
+        return target.not_changed("removal of server " + name, after.error());
     if (*server == view.self) return await_set_aside(layout, timeout);
 
     const auto is_unlisted = [&] {
@@ -180,7 +170,7 @@ Result<Outcome> cancel_removals(const machine::Layout& layout) {
     if (layout.is_of_up()) QUORATE_TRY(must_be_a_server(layout));
     const auto before = QUORATE_TRY(current_view(layout));
     const auto after = servers::make_change(layout, consensus::CancelRemovals{}, roster_deadline);
-    if (!after) return not_changed(ServerRemote(layout), "--cancel", after.error());
+    if (!after) return ServerRemote(layout).not_changed("--cancel", after.error());
     return Outcome{after->desired != before.state->desired,
                    "these servers stay: " +
                        servers::names_of_servers(*after, after->desired.ordinals(), ", ")};
@@ -217,32 +207,21 @@ Result<Outcome> give_up_servers(const machine::Layout& layout,
     if (const auto awaited = view.is_confirmed ? std::nullopt : servers::awaited_others(layout))
         return give_up_remembered(layout, *awaited, names);
     const consensus::SharedState& state = *view.state;
-    consensus::GiveUpAcceptors give_up;
+    std::vector<std::string> listed;
+    std::vector<Ordinal> replicas;
     for (const std::string& name : names) {
         // Under `quorate up`, status lists server 2 as server-2.
         const std::string_view prefix = "server-";
         const bool has_prefix = layout.is_of_up() && name.starts_with(prefix);
-        const auto server = server_named(state, has_prefix ? name.substr(prefix.size()) : name);
+        listed.push_back(has_prefix ? name.substr(prefix.size()) : name);
+        const auto server = server_named(state, listed.back());
         if (!server) return no_such_server(state, name);
-        give_up.lost.push_back(server->replica);
+        replicas.push_back(server->replica);
     }
-    std::ranges::sort(give_up.lost);
+    std::ranges::sort(replicas);
     ServerRemote target(layout);
-    const std::string lost = servers::names_of_servers(state, give_up.lost);
-    // A command that was killed may have had its effect, also while this one runs.
-    const auto has_happened = [&] {
-        const auto now = servers::ask_view(layout);
-        return now && consensus::are_given_up(give_up.lost, *now);
-    };
-    const auto refusal = target.refusal_of_give_up(give_up.lost, view);
-    if (refusal && !has_happened()) return failure_of(FailureCause::refusal, *refusal);
-    bool is_repeated = refusal.has_value();
-    if (!is_repeated) {
-        const auto after = servers::make_change(layout, give_up, roster_deadline);
-        if (!after && !has_happened())
-            return not_changed(target, "giving up " + lost, after.error());
-        is_repeated = !after;
-    }
+    const std::string lost = servers::names_of_servers(state, replicas);
+    const bool is_repeated = !QUORATE_TRY(target.give_up(listed));
     std::cout << "the servers that answer " << (is_repeated ? "already " : "") << "go on without "
               << lost << "; make sure that those are off, or that no client reaches them\n"
               << "etcd's data is unchanged. If etcd has no quorum, continue with: "

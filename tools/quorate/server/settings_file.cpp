@@ -28,7 +28,8 @@ constexpr FileOption file_options[] = {
     {"token_file", FileValue::path},   {"name", FileValue::text},
     {"dir", FileValue::path},          {"bind", FileValue::text},
     {"advertise", FileValue::text},    {"tls_san", FileValue::list},
-    {"port_base", FileValue::text},    {"etcd", FileValue::text}};
+    {"port_base", FileValue::text},    {"etcd", FileValue::text},
+    {"site", FileValue::text}};
 
 constexpr std::size_t file_key_max = 64;
 

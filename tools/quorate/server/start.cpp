@@ -9,6 +9,7 @@
 #include "adapters/base/own_program.hpp"
 #include "adapters/base/reserve.hpp"
 #include "adapters/base/secret_file.hpp"
+#include "adapters/base/typed_text.hpp"
 #include "adapters/base/utc_stamp.hpp"
 #include "adapters/base/wording.hpp"
 #include "adapters/clock/clock.hpp"
@@ -59,6 +60,13 @@ Result<servers::ServerOptions> checked_options(const ServerArguments& arguments)
         name = servers::as_address(name).value_or(name);
         if (!servers::as_address(name) && !consensus::is_server_name(name))
             return refused("is neither a host name nor an address", "--tls-san " + name);
+    }
+    if (!options.site.empty()) {
+        const auto site = agent::site_named(options.site);
+        if (!site)
+            return refused(std::string("is not ") + agent::form_of_site_names,
+                           "--site " + shortened(options.site));
+        options.site = *site;
     }
     options.port_base = static_cast<std::uint16_t>(arguments.port_base);
     const std::uint16_t offset = servers::Ports(0).door;
@@ -287,6 +295,8 @@ void add_start_options(const Verb& verb, ServerArguments& arguments) {
                     "file with a token; for a new cluster, its long-lived one")
         .excludes({"--token"});
     verb.add_option("--name", options.name, "name of this server; default: the host name");
+    verb.add_option("--site", options.site,
+                    "data centre of this server, such as north; none: it has no site, the default");
     verb.add_option("--dir", arguments.dir, "directory for the data of this server").show_default();
     verb.add_option("--bind", options.bind, "the one address to listen on; none: all, the default");
     verb.add_option("--advertise", options.advertise,

@@ -3,6 +3,7 @@
 // is left (salvage.hpp).
 #include <algorithm>
 #include <iostream>
+#include <ranges>
 
 #include <nlohmann/json.hpp>
 #include "adapters/base/word_for.hpp"
@@ -41,9 +42,22 @@ struct RecoverArguments : SalvageArguments {
 
 using PlanReply = Reply<agent::RecoveryOffer>;
 
-Result<agent::RecoveryOffer> ask_plan(const Remote& target, Ordinal agent) {
-    QUORATE_TRY(target.check_may_rebuild());
-    auto offer = QUORATE_TRY(target.ask(agent, questions::RecoveryPlan{}));
+using ServerNames = std::vector<std::string>;
+
+// A server that is lost would only let each question wait for its deadline.
+std::vector<Replica> replicas_but(const Remote& target, const ServerNames& lost) {
+    std::vector<Replica> replicas = target.replicas();
+    std::erase_if(replicas,
+                  [&](const Replica& one) { return std::ranges::contains(lost, one.host); });
+    return replicas;
+}
+
+// `lost`: the servers that a take-over gives up first. Empty: it is no take-over.
+Result<agent::RecoveryOffer> ask_plan(const Remote& target, Ordinal agent,
+                                      const ServerNames& lost) {
+    if (lost.empty()) QUORATE_TRY(target.check_may_rebuild());
+    auto offer = QUORATE_TRY(target.ask(agent, questions::RecoveryPlan{!lost.empty()}));
+    offer.gives_up = lost;
     if (offer.plan.survivors.empty()) return unknown("its plan cannot be read", "");
     return offer;
 }
@@ -61,13 +75,14 @@ bool is_unanswered(const PlanReply& reply) {
     return !reply.answer && reply.answer.error().kind != FailureKind::refused;
 }
 
-std::vector<PlanReply> await_plans(Remote& target, Span timeout) {
+std::vector<PlanReply> await_plans(Remote& target, Span timeout, const ServerNames& lost) {
     std::vector<PlanReply> replies;
     bool has_said_so = false;
     const Instant restarted_by = clock::since_boot() + agent_restart_patience;
     Polling(target, timeout).until([&] {
-        replies = ask_each<agent::RecoveryOffer>(
-            target.replicas(), [&](Ordinal agent) { return ask_plan(target, agent); });
+        replies = ask_each<agent::RecoveryOffer>(replicas_but(target, lost), [&](Ordinal agent) {
+            return ask_plan(target, agent, lost);
+        });
         if (std::ranges::all_of(replies, is_unanswered) && clock::since_boot() < restarted_by)
             return false;
         if (timeout == Span{} || any_answered(replies) ||
@@ -119,6 +134,10 @@ std::optional<Span> no_contact_for(const std::vector<PlanReply>& replies,
     return std::nullopt;
 }
 
+std::string listed(const ServerNames& names) {
+    return names | std::views::join_with(std::string_view(", ")) | std::ranges::to<std::string>();
+}
+
 std::string named_or_none(const std::vector<Ordinal>& replicas) {
     return replicas.empty() ? "none" : named(replicas);
 }
@@ -139,8 +158,13 @@ std::string render_offer(const agent::RecoveryOffer& offer, const MemberReports&
         text += "the best survivor has had no contact with them for up to " +
                 kubectl::age_text(*offer.no_contact_for) + "\n";
     text += loss;
-    text += "revision is raised by: " + std::to_string(plan.bump.value) +
-            "; watches end, and their clients list again\n";
+    text += plan.every_quorum_survives
+                ? "revision is not raised; watches go on\n"
+                : "revision is raised by: " + std::to_string(plan.bump.value) +
+                      "; watches end, and their clients list again\n";
+    if (!offer.gives_up.empty())
+        text += "servers that are given up: " + listed(offer.gives_up) +
+                "; make sure that they are off, or that no one takes over there too\n";
     text += render_set_aside(members) + "\n";
     if (!offer.blocked_by.empty())
         return text + "The plan cannot be applied yet: " + offer.blocked_by + "\n";
@@ -186,7 +210,8 @@ Result<void> plan(const RecoverArguments& arguments) {
     auto target = QUORATE_TRY(find_remote(arguments, Needs::agents));
     if (arguments.salvage || !arguments.use.empty() || !arguments.backup.place.empty())
         return print_salvage_plan(*target, arguments);
-    const auto replies = await_plans(*target, arguments.patience);
+    const ServerNames lost = target->servers_to_give_up();
+    const auto replies = await_plans(*target, arguments.patience, lost);
     const ClusterStatus status = target->status().value_or(ClusterStatus());
     for (const auto& one : replies) {
         auto offer = one.answer;
@@ -201,6 +226,7 @@ Result<void> plan(const RecoverArguments& arguments) {
         offer->no_contact_for = no_contact_for(replies, offer->plan);
         RebuildEvidence evidence = ask_witnesses(*target, offer->plan, status);
         evidence.witnesses.has_unexpected_volume = !offer->unusable.empty();
+        evidence.witnesses.every_quorum_survives = offer->plan.every_quorum_survives;
         if (printed(arguments.format, json_of_plan(*offer, status.members, evidence.witnesses)))
             return {};
         const std::string key = status.backup.encrypted ? " --identity PRIVATE-KEY-FILE" : "";
@@ -213,6 +239,9 @@ Result<void> plan(const RecoverArguments& arguments) {
                   << std::flush;
         return {};
     }
+    // Agents that have started without a majority of the servers know no record to plan from.
+    if (const auto may = lost.empty() ? Result<void>() : target->check_may_rebuild(); !may)
+        return failure_of(FailureCause::refusal, may.error().what);
     if (std::ranges::any_of(replies, finds_no_survivor)) {
         if (target->how_to_reach_others().empty()) return print_salvage_plan(*target, arguments);
         return failure_of(
@@ -222,6 +251,36 @@ Result<void> plan(const RecoverArguments& arguments) {
     }
     std::cout << render_set_aside(status.members) << std::flush;
     return no_agent_did(*target, replies);
+}
+
+// Gives the servers up only for the plan that the person has seen. Then the agents restart, and
+// write to the record what that plan had from their reports.
+Result<void> begin_take_over(Remote& target, const ServerNames& lost, const std::string& token) {
+    const auto has_token = [&](const PlanReply& one) {
+        return one.answer && one.answer->plan.token == token;
+    };
+    const auto foreseen = await_plans(target, Span{}, lost);
+    const auto approved = std::ranges::find_if(foreseen, has_token);
+    if (approved == foreseen.end())
+        return failure_of(FailureCause::refusal,
+                          "the plan id does not match the current plan, and no server was given "
+                          "up; review it: " +
+                              target.command("recover plan"));
+    QUORATE_TRY(target.give_up(lost));
+    std::cout << "gave up " << listed(lost) << std::endl;
+    const bool keeps_revisions = approved->answer->plan.every_quorum_survives;
+    const auto is_as_foreseen = [&](const PlanReply& one) {
+        return has_token(one) && (one.answer->plan.every_quorum_survives || !keeps_revisions);
+    };
+    const bool all_agree = Polling(target, order_patience).until([&] {
+        return std::ranges::all_of(
+            ask_each(target, replicas_but(target, lost), questions::RecoveryPlan{}),
+            is_as_foreseen);
+    });
+    if (!all_agree && keeps_revisions)
+        std::cout << "not every agent confirms the plan, so revisions may be raised after all"
+                  << std::endl;
+    return {};
 }
 
 // Sends the approval to all agents: any of them may be the one that rebuilds, and it happens only
@@ -234,14 +293,22 @@ Result<Outcome> apply(const RecoverArguments& arguments) {
         QUORATE_TRY(apply_salvage(arguments));
         return changed();
     }
-    const auto replies = ask_each(*target, target->replicas(), questions::Approve{arguments.token});
+    const ServerNames lost = target->servers_to_give_up();
+    if (!lost.empty()) QUORATE_TRY(begin_take_over(*target, lost, arguments.token));
+    const auto replies =
+        ask_each(*target, replicas_but(*target, lost), questions::Approve{arguments.token});
     if (!any_answered(replies)) return no_agent_did(*target, replies);
     std::cout << "approved; " << target->command("wait") << " waits for the rebuild to finish"
               << std::endl;
-    for (const auto& [replica, answer] : replies)
-        if (!answer && answer.error().kind != FailureKind::refused && target->prompt().is_on_server)
+    for (const Replica& replica : target->replicas()) {
+        const auto has_answered = [&](const auto& one) {
+            return one.replica.ordinal == replica.ordinal &&
+                   (one.answer || one.answer.error().kind == FailureKind::refused);
+        };
+        if (target->prompt().is_on_server && std::ranges::none_of(replies, has_answered))
             std::cout << "that waits for " << replica.name << " too; if it is lost for good, run: "
                       << target->command("server remove " + replica.host) << std::endl;
+    }
     // Until the rebuild is ordered, `status` and `wait` would go on asking for an approval.
     Polling(*target, std::min<Span>(arguments.timeout, order_patience)).until([&] {
         const auto status = target->status();

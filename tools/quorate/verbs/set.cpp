@@ -11,6 +11,7 @@
 #include "adapters/config/agent_config.hpp"
 #include "adapters/config/quota.hpp"
 #include "adapters/process/etcd_binary.hpp"
+#include "adapters/status/sites.hpp"
 #include "tools/cli/duration.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/home.hpp"
@@ -168,6 +169,7 @@ bool needs_restart(const agent::Choices& before, agent::Choices after) {
     after.metrics_address = before.metrics_address;
     after.stop_wait = before.stop_wait;
     after.policy.asks_first = before.policy.asks_first;
+    after.leader_site = before.leader_site;
     return after != before;
 }
 
@@ -200,6 +202,22 @@ Result<void> check_builds_know(Remote& target, const agent::Choices& before,
                                   " runs a build of Quorate that does not know this setting; "
                                   "upgrade Quorate there first");
     return {};
+}
+
+// A server that reports a site also runs a build that knows the setting.
+Result<void> check_leader_site(ServerRemote& target, const std::string& site) {
+    const ClusterStatus status = QUORATE_TRY(target.status());
+    for (const MemberReport& member : status.members)
+        if (member.site.empty())
+            return failure_of(FailureCause::refusal,
+                              "leader_site: no site is known of " + member.name +
+                                  "; repeat quorate server install there with --site NAME");
+    std::string known;
+    for (const agent::SiteReport& one : agent::sites_of(status)) {
+        if (one.name == site) return {};
+        known += (known.empty() ? "" : ", ") + one.name;
+    }
+    return bad_input("leader_site: " + site + " has no voter; the sites are " + known);
 }
 
 // Agents read `repairs` from the kept settings while they run. So it takes effect before any
@@ -241,6 +259,9 @@ Result<Outcome> set_settings(const SetArguments& arguments) {
     const std::string title = title_of_change(change);
     const auto target = std::make_unique<ServerRemote>(layout);
     QUORATE_TRY(check_builds_know(*target, before.choices, after.choices));
+    if (const std::string& site = after.choices.leader_site.name;
+        !site.empty() && site != before.choices.leader_site.name)
+        QUORATE_TRY(check_leader_site(*target, site));
     if (after.choices.policy.asks_first != before.choices.policy.asks_first)
         QUORATE_TRY(put_repairs_in_force(*target, after.choices.policy.asks_first));
     const bool only_sets_repairs = change.values.size() == 1 && change.values.contains("repairs");

@@ -1,0 +1,89 @@
+#include "adapters/status/sites.hpp"
+
+#include <algorithm>
+#include <format>
+#include <map>
+
+namespace quorate::agent {
+namespace {
+
+// A member whose role is not known may vote.
+bool counts_as_voter(const MemberReport& member) {
+    return member.role == Role::voter ||
+           (member.role == Role::none && member.member_id != MemberId{});
+}
+
+const char* consequence_of(SiteLoss loss) {
+    switch (loss) {
+        case SiteLoss::nothing:
+            return "the other voters go on";
+        case SiteLoss::stop:
+            return "writes stop until you take over; no acknowledged write is lost";
+        case SiteLoss::writes:
+            return "writes stop until you take over; the last writes may be lost";
+        case SiteLoss::everything:
+            break;
+    }
+    return "only a backup is left";
+}
+
+}  // namespace
+
+std::vector<SiteReport> sites_of(const ClusterStatus& status) {
+    std::vector<std::string> voters;
+    std::map<std::string, SiteReport> by_name;
+    for (const MemberReport& member : status.members) {
+        if (!counts_as_voter(member)) continue;
+        voters.push_back(member.site);
+        if (member.site.empty()) continue;
+        SiteReport& site = by_name[member.site];
+        ++site.voters;
+        if (serves_clients(member)) ++site.serving;
+        site.leads = site.leads || member.leader;
+    }
+    for (const OtherMember& other : status.other_members)
+        if (other.role != Role::learner) voters.emplace_back();
+    std::vector<SiteReport> sites;
+    for (auto& [name, site] : by_name) {
+        site.name = name;
+        site.if_lost = cost_of_losing(name, voters);
+        sites.push_back(std::move(site));
+    }
+    return sites;
+}
+
+std::string leader_site_of(const ClusterStatus& status) {
+    for (const MemberReport& member : status.members)
+        if (member.agent && !member.agent->leader_site.empty()) return member.agent->leader_site;
+    return {};
+}
+
+std::string render_sites(const ClusterStatus& status) {
+    const std::vector<SiteReport> sites = sites_of(status);
+    const std::string chosen = leader_site_of(status);
+    std::string text;
+    if (!chosen.empty() && !std::ranges::contains(sites, chosen, &SiteReport::name))
+        text = "leader_site is " + chosen + ", but no voter is known to be there\n";
+    if (sites.empty() || sites.front().if_lost == SiteLoss::everything) return text;
+
+    // While a voter is down, a loss can cost more than the layout says.
+    const bool all_serve = std::ranges::all_of(status.members, [](const MemberReport& member) {
+        return !counts_as_voter(member) || serves_clients(member);
+    });
+    std::string unplaced;
+    for (const MemberReport& member : status.members)
+        if (counts_as_voter(member) && member.site.empty())
+            unplaced += (unplaced.empty() ? "" : ", ") + member.name;
+    for (const SiteReport& site : sites) {
+        text += std::format("site {}: {} of {} {}{}", site.name, site.serving, site.voters,
+                            site.serving == 1 ? "serves" : "serve", site.leads ? ", leads" : "");
+        if (all_serve && unplaced.empty())
+            text += std::format(". If it is lost, {}", consequence_of(site.if_lost));
+        text += "\n";
+    }
+    if (!unplaced.empty())
+        text += "no site is known of " + unplaced + ", and so not what the loss of a site costs\n";
+    return text;
+}
+
+}  // namespace quorate::agent

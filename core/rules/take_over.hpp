@@ -1,0 +1,26 @@
+// The rebuild after the loss of a site. Where every quorum had a survivor in it, no write is lost,
+// and no client has seen a later revision. Then revisions are not raised, and watches go on.
+#pragma once
+
+#include <optional>
+
+#include "core/model/state.hpp"
+#include "core/rules/recovery_plan.hpp"
+
+namespace quorate {
+
+// S33, by the evidence of core/facts/acknowledged.hpp. `plan` is that of `record`.
+bool every_quorum_survives(const Facts& facts, const ClusterRecord& record,
+                           const RecoveryPlan& plan);
+
+// The record as it will be once the servers that are away are given up. Without a majority of the
+// servers no record can be written, so the positions come from the agents' reports. nullopt: this
+// replica has no site, or the agents have not read their volumes yet.
+std::optional<ClusterRecord> record_after_give_up(const State& state);
+
+// How far the survivor raises revisions for the order in the record. The other survivors may have
+// acknowledged further writes until they stopped. If the order raises nothing, each of them must
+// have reported its stopped volume; otherwise revisions are raised after all.
+LogIndex bump_of_rebuild(const State& state);
+
+}  // namespace quorate
