@@ -29,6 +29,7 @@ nav:
       - docs/servers/trial.md
       - docs/any-etcd.md
       - docs/sizing.md
+      - docs/sites.md
   - Install:
       - On servers:
           - docs/servers/run.md

@@ -51,14 +51,12 @@ bool site_needs_vote(const State& state, const MemberState& member) {
         !facts.desired->includes(member.ordinal) || !agent_is_away(facts, member.ordinal) ||
         some_replica_asks_to_join(facts))
         return false;
-    // Voters that have failed before are about to be removed too.
+    // Voters are removed one at a time. Row M24 asks again after each removal.
     std::vector<std::string> staying;
     for (const ListedMember& listed : list->members) {
         const Ordinal replica = ordinal_of(facts, listed).value_or(no_replica);
         if (listed.learner && replica == member.ordinal) return false;
-        const MemberState* known = state.members.find(listed.id);
-        const bool has_failed = known != nullptr && known->phase == MemberPhase::failed;
-        if (!listed.learner && !has_failed && replica != member.ordinal)
+        if (!listed.learner && replica != member.ordinal)
             staying.push_back(site_of(facts, replica));
     }
     return raises_a_cost(sites_of_voters(facts), staying);

@@ -1,5 +1,5 @@
 // The rebuild after the loss of a site. Where every quorum had a survivor in it, no write is lost,
-// and no client has seen a later revision. Then revisions are not raised, and watches go on.
+// and no client has seen a later revision. Then revisions are not raised, and watches resume.
 #pragma once
 
 #include <optional>

@@ -44,7 +44,7 @@ inline constexpr Promise promises[] = {
     {"S30",  "no server takes the copy of a machine for its original while the original calls it, or once the original has answered the copy", "two machines that vote as one server"},
     {"S31",  "with `repairs=ask`, no voter of a desired replica is removed, no such replica's data is moved and no cluster is rebuilt, unless a person has approved that", "a repair that its operator wanted to see first"},
     {"S32",  "the member of a replica in maintenance is not removed, and its data is not moved", "a member that is replaced while its disk is being changed"},
-    {"S33",  "after a take-over whose plan says that nothing is lost, every acknowledged write is there", "watches that go on over writes that are gone"},
+    {"S33",  "after a take-over whose plan says that nothing is lost, every acknowledged write is there", "watches that resume over writes that are gone"},
     {"S34",  "no agent removes a voter that is only away if that raises the cost of losing a site, except to repair a replica that has lost its data", "two equal sites that become unequal while their link is cut"},
     {"L1",   "once the faults are over, the cluster becomes as desired, stays so and survives one more failure, and every operation ends without its command", "a cluster that stays half repaired"},
     {"L3",   "the leader is removed only when no other member can lead", "elections that a repair could have avoided"},

@@ -530,6 +530,11 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.uid
+            # From 1.35 on, Kubernetes copies this label from the node to the pod.
+            - name: QUORATE_SITE
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.labels['topology.kubernetes.io/zone']
             - name: QUORATE_SERVICE
               value: q-headless
             # The agent derives etcd's quota from it.
@@ -635,7 +640,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: q-rc60f6cd02
+  name: q-re5efb9627
   namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate

@@ -381,6 +381,11 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.uid
+            # From 1.35 on, Kubernetes copies this label from the node to the pod.
+            - name: QUORATE_SITE
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.labels['topology.kubernetes.io/zone']
             - name: QUORATE_SERVICE
               value: q-headless
             # For etcdctl in this container.

@@ -159,7 +159,7 @@ std::string render_offer(const agent::RecoveryOffer& offer, const MemberReports&
                 kubectl::age_text(*offer.no_contact_for) + "\n";
     text += loss;
     text += plan.every_quorum_survives
-                ? "revision is not raised; watches go on\n"
+                ? "revision is not raised; clients resume their watches\n"
                 : "revision is raised by: " + std::to_string(plan.bump.value) +
                       "; watches end, and their clients list again\n";
     if (!offer.gives_up.empty())

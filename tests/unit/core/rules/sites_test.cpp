@@ -71,11 +71,9 @@ TEST(Sites, AVoterWhoseAgentHasJustReturnedGetsTimeToServe) {
     EXPECT_EQ("none", answer(turn_member(agent, member_id(3))));
 }
 
-TEST(Sites, OfTwoSilentVotersOnlyOneIsRemovedIfTheSiteNeedsTheOther) {
-    State agent = with_silent(with_silent(in_sites("nnnss"), 3), 4);
-    EXPECT_EQ("M17", answer(turn_member(agent, member_id(3))));
-    agent.members[member_id(3)].phase = MemberPhase::failed;
-    EXPECT_EQ("none", answer(turn_member(agent, member_id(4))));
+TEST(Sites, TheLastVoterOfASiteKeepsItsVote) {
+    EXPECT_EQ("M17", answer(turn_member(with_silent(in_sites("nnnss"), 3), member_id(3))));
+    EXPECT_EQ("none", answer(turn_member(with_silent(in_sites("nnns"), 3), member_id(3))));
 }
 
 TEST(Sites, AFailedVoterThatItsSiteNeedsIsNotRemovedAfterAll) {
