@@ -46,7 +46,7 @@ ARROWS = {
     "adapters/migration": EDGE + ["adapters/backup", "adapters/disk", "adapters/etcd", "adapters/machine",
                                   "adapters/revisions", "adapters/revisions/import", "adapters/seed",
                                   "adapters/sql", "adapters/status", "core", "core/rules"],
-    "adapters/peer": EDGE + ["adapters/http", "adapters/pki", "core/consensus"],
+    "adapters/peer": EDGE + ["adapters/http", "adapters/pki", "core/consensus", "core/rules"],
     "adapters/server/peers": EDGE + ["adapters/http", "adapters/machine", "adapters/peer", "adapters/pki",
                                 "adapters/process", "core/consensus", "core/server"],
     "adapters/pki": EDGE + ["adapters/machine", "core/consensus", "core/rules"],

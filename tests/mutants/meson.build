@@ -16,7 +16,8 @@ mutated_core = [
   'core/consensus/acceptor.cpp', 'core/consensus/change.cpp', 'core/consensus/participant.cpp',
   'core/consensus/key_list.cpp', 'core/consensus/lock_out.cpp', 'core/consensus/roster.cpp',
   'core/rules/damage.cpp', 'core/server/sending.cpp', 'core/server/standing.cpp',
-  'core/rules/server_adoption.cpp', 'core/rules/kubeadm_node.cpp', 'core/rules/admission.cpp', 'core/rules/repairs.cpp']
+  'core/rules/server_adoption.cpp', 'core/rules/kubeadm_node.cpp', 'core/rules/admission.cpp', 'core/rules/repairs.cpp',
+  'core/rules/sites.cpp', 'core/rules/take_over.cpp']
 mutated_sim = [
   'sim/faults/episodes.cpp', 'sim/faults/weather.cpp', 'sim/oracles/commands.cpp', 'sim/oracles/contents.cpp', 'sim/oracles/detection.cpp', 'sim/oracles/identities.cpp',
   'sim/oracles/intents.cpp', 'sim/oracles/knowledge.cpp', 'sim/oracles/oracles.cpp', 'sim/oracles/peace.cpp', 'sim/ports/journal.cpp', 'sim/run/conclude.cpp',

@@ -91,7 +91,9 @@ State wanting_leader_in(const std::string& site, const std::string& letters) {
 }
 
 TEST(LeaderSite, GetsTheLeadership) {
-    EXPECT_EQ(member_id(2), command_of<HandOver>(turn_tuning(wanting_leader_in("s", "nns"))).to);
+    const auto turn = turn_tuning(wanting_leader_in("s", "nns"));
+    EXPECT_EQ("I06", answer(turn));
+    EXPECT_EQ(member_id(2), command_of<HandOver>(turn).to);
 }
 
 TEST(LeaderSite, WaitsForAVoterThatHasJustReturned) {
