@@ -8,6 +8,7 @@
 #include "core/facts/evidence.hpp"
 #include "core/facts/history.hpp"
 #include "core/facts/memory.hpp"
+#include "core/facts/sizes.hpp"
 #include "core/model/lost_writes.hpp"
 #include "core/rules/admission.hpp"
 #include "core/rules/identity.hpp"
@@ -17,6 +18,7 @@
 #include "core/rules/readiness.hpp"
 #include "core/rules/record_edits.hpp"
 #include "core/rules/repairs.hpp"
+#include "core/rules/take_over.hpp"
 #include "core/rules/version_gate.hpp"
 
 namespace quorate {
@@ -199,8 +201,17 @@ bool others_had_time(const State& state) {
                !(is_given_up(facts, other.first) && state.now >= awake_since(facts));
     });
 }
+// Revisions stay only if the other survivors report their stopped volumes, which they must read.
+bool report_of_survivor_is_awaited(const State& state) {
+    const Facts& facts = state.facts;
+    const Policy& policy = facts.settings.policy;
+    const Span limit = policy.stop_grace + policy.survivors_wait + time_for_data(facts);
+    return bump_of_rebuild(state) != facts.record->rebuild->bump &&
+           state.now < std::max(facts.rebuild_seen_at, facts.slept_at) + limit;
+}
 bool rebuild_is_due(const State& state) {
-    return is_as_approved(state) && old_epoch_is_silent(state.facts) && others_had_time(state);
+    return is_as_approved(state) && old_epoch_is_silent(state.facts) && others_had_time(state) &&
+           !report_of_survivor_is_awaited(state);
 }
 // The order may have been taken back after that copy of the record was made, and the others may
 // have served since. A volume that is rebuilt already can only go on.
