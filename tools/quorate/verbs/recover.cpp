@@ -210,8 +210,13 @@ Result<void> plan(const RecoverArguments& arguments) {
     auto target = QUORATE_TRY(find_remote(arguments, Needs::agents));
     if (arguments.salvage || !arguments.use.empty() || !arguments.backup.place.empty())
         return print_salvage_plan(*target, arguments);
-    const ServerNames lost = target->servers_to_give_up();
-    const auto replies = await_plans(*target, arguments.patience, lost);
+    ServerNames lost = target->servers_to_give_up();
+    auto replies = await_plans(*target, arguments.patience, lost);
+    // Just after a loss, servers count as missing only while this command waits.
+    if (lost.empty() && !any_answered(replies)) {
+        lost = target->servers_to_give_up();
+        if (!lost.empty()) replies = await_plans(*target, arguments.patience, lost);
+    }
     const ClusterStatus status = target->status().value_or(ClusterStatus());
     for (const auto& one : replies) {
         auto offer = one.answer;
