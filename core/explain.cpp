@@ -86,6 +86,10 @@ struct Words {
     std::string operator()(const VersionLowered&) const {
         return "; the cluster version is lowered";
     }
+    std::string operator()(const TieBroken& broken) const {
+        if (broken.winner.empty()) return "; no half has won";
+        return "; the winner is the half of replica " + ordinal_text(broken.winner.front());
+    }
     std::string operator()(const BackupRead& read) const {
         if (read.is_off) return "; there is no backup";
         if (read.newest == Revision{}) return "; the backup has nothing to compare with";
@@ -169,6 +173,9 @@ struct Seen {
     }
     std::string operator()(const LeaderSiteSet& seen) const {
         return seen.site.empty() ? "any site may now lead" : "site " + seen.site + " is to lead";
+    }
+    std::string operator()(const TiebreakSet& seen) const {
+        return seen.tiebreak.empty() ? "there is no tie-breaker now" : "there is a tie-breaker now";
     }
     std::string operator()(const RepairApproved& seen) const {
         return seen.replica == no_replica
@@ -295,6 +302,11 @@ struct Wanted {
         return (body.downgrade.cancels ? "cancel" : "enable") +
                (" the downgrade to etcd " + minor_text(body.downgrade.to));
     }
+    std::string operator()(const BreakTie& body) const {
+        return (body.half.empty() ? "read the winner of" : "try to win") +
+               (" the tie of record revision " + std::to_string(body.tie.revision.value));
+    }
+    std::string operator()(const GiveUpHalf&) const { return "give the other half up"; }
     std::string operator()(const WakeAt&) const { return "set a timer"; }
     std::string operator()(const ExitAgent& body) const { return "exit: " + body.reason; }
 };

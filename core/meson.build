@@ -8,7 +8,7 @@ core_model = static_library('core_model',
 core_facts = static_library('core_facts',
   'facts/acknowledged.cpp', 'facts/doubts.cpp', 'facts/evidence.cpp', 'facts/fold.cpp', 'facts/growth.cpp',
   'facts/judging.cpp', 'facts/memory.cpp', 'facts/sizes.cpp', 'facts/strength.cpp',
-  'facts/fold_outcome.cpp', 'facts/fold_record.cpp', 'facts/history.cpp',
+  'facts/fold_outcome.cpp', 'facts/fold_record.cpp', 'facts/history.cpp', 'facts/tie.cpp',
   include_directories: root, link_with: core_model,
   override_options: in_eights, dependencies: pure)
 # The tables of recovery and of volumes both call their verdicts by the bare name: not in one group of eight.
@@ -24,7 +24,7 @@ core_rules = static_library('core_rules',
   'rules/pod_adoption.cpp', 'rules/kubeadm_node.cpp', 'rules/membership_repair.cpp', 'rules/former_data.cpp',
   'rules/backup/kube_keys.cpp',
   'rules/approval.cpp', 'rules/admission.cpp', 'rules/backup/local_backup.cpp', 'rules/damage.cpp',
-  'rules/maintenance.cpp', 'rules/repairs.cpp', 'rules/sites.cpp', 'rules/take_over.cpp',
+  'rules/maintenance.cpp', 'rules/repairs.cpp', 'rules/sites.cpp', 'rules/take_over.cpp', 'rules/tiebreak.cpp',
   include_directories: root, link_with: core_facts,
   override_options: in_eights, dependencies: pure)
 core_claims = static_library('core_claims', 'rules/claims.cpp', 'rules/placement.cpp',

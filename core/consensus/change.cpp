@@ -53,6 +53,9 @@ struct Apply {
     std::optional<Refused> operator()(const GiveUpAcceptors&) const {
         return Refused{Refusal::precondition, "a majority of the agents answers"};
     }
+    std::optional<Refused> operator()(const GiveUpHalf&) const {
+        return (*this)(GiveUpAcceptors{});
+    }
     std::optional<Refused> operator()(const AdmitServer& server) const {
         return admit(server, state);
     }
@@ -87,6 +90,12 @@ struct Apply {
 };
 
 }  // namespace
+
+const std::vector<Ordinal>* lost_in(const Change& change) {
+    if (const auto* half = std::get_if<GiveUpHalf>(&change)) return &half->lost;
+    const auto* give_up = std::get_if<GiveUpAcceptors>(&change);
+    return give_up == nullptr ? nullptr : &give_up->lost;
+}
 
 std::optional<Refused> apply(const Change& change, const Asker& asker, SharedState& state) {
     auto refusal = std::visit(Apply{asker, state}, change);

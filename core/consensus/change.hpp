@@ -76,7 +76,10 @@ struct LockOut {
 
 using Change = std::variant<Read, WriteRecord, AcquireLease, RenewLease, ReleaseLease, SetDesired,
                             GiveUpAcceptors, AdmitServer, RemoveServer, CancelRemovals, WriteFiles,
-                            SetClaim, LockOut>;
+                            SetClaim, LockOut, GiveUpHalf>;
+
+// The replicas that the change gives up. nullptr: it is no give-up.
+const std::vector<Ordinal>* lost_in(const Change& change);
 
 struct Asker {
     Ordinal replica;

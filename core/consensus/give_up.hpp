@@ -4,6 +4,7 @@
 #pragma once
 
 #include <optional>
+#include <string_view>
 #include <vector>
 
 #include "core/consensus/protocol.hpp"
@@ -27,6 +28,19 @@ struct GiveUpRefusal {
 // `lost`: the servers that the person has named, in any order. nullopt: they may be given up.
 std::optional<GiveUpRefusal> refusal_of_give_up(const std::vector<Ordinal>& lost,
                                                 const ServerView& view, const SignsOfLife& signs);
+
+// The shared file that holds Settings::tiebreak.
+inline constexpr std::string_view tiebreak_file = "tiebreak/id";
+
+// For a give-up that no person has vouched for. `highest` is the highest proposal of the servers
+// that answer. They are half of the acceptors, so one of them has accepted each proposal that was
+// chosen. So the other half knows no record after that of `highest`, and needs a tie that this half
+// has won (S35). nullopt: the other half may be given up.
+std::optional<Refused> check_tie(const GiveUpHalf& change, const Proposal& highest);
+
+// What the half proposes after check_tie(). It is an ordinary change of the acceptors, so nothing
+// that was chosen is undone, and a majority can finish it or overtake it if the link comes back.
+Proposal without_half(Proposal highest, const std::vector<Ordinal>& lost);
 
 // The servers that answer have a majority, and none of `lost` counts for it or answers. That is the
 // result of a give-up, so one that is repeated has nothing left to do.

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/mix.hpp"
+#include "core/consensus/give_up.hpp"
 #include "core/consensus/lock_out.hpp"
 #include "core/rules/record_edits.hpp"
 
@@ -261,7 +262,7 @@ bool Participant::step() {
             return true;
         }
         // Agents of a minority would only overtake each other's rounds, and a give-up's round.
-        const bool gives_up = std::holds_alternative<GiveUpAcceptors>(requests_.front().change);
+        const bool gives_up = lost_in(requests_.front().change) != nullptr;
         if (went_back() || (!quorum_is_in_reach() && !gives_up)) {
             give_up(no_quorum);
             return true;
@@ -323,10 +324,10 @@ bool Participant::end_prepare() {
         propose(*round.highest);
         return true;
     }
-    const auto* asked = std::get_if<GiveUpAcceptors>(&requests_.front().change);
+    const std::vector<Ordinal>* asked = lost_in(requests_.front().change);
     const bool none_is_awaited = asked != nullptr && round.highest &&
-                                 asked->lost == silent_in(*round.highest, round.agreeing) &&
-                                 were_long_silent(asked->lost);
+                                 *asked == silent_in(*round.highest, round.agreeing) &&
+                                 were_long_silent(*asked);
     if (now_ < round.ends_at && !none_is_awaited) return false;
     const auto silent = round.staying && !is_proposed_
                             ? check_all_answer(*round.staying, round.agreeing, *acceptor_.accepted)
@@ -395,17 +396,22 @@ bool Participant::propose_change() {
     return true;
 }
 
-void Participant::propose_give_up(const GiveUpAcceptors& asked) {
+void Participant::propose_give_up(const std::vector<Ordinal>& lost) {
     Round& round = *round_;
-    if (asked.lost != silent_in(*round.highest, round.agreeing))
+    if (lost != silent_in(*round.highest, round.agreeing))
         return end_request(Refused{Refusal::precondition,
                                    "the lost replicas that were named are not the silent ones"});
+    if (const auto* half = std::get_if<GiveUpHalf>(&requests_.front().change)) {
+        if (const auto refusal = check_tie(*half, *round.highest)) return end_request(*refusal);
+        round.carries_request = round.has_won_tie = is_proposed_ = true;
+        return propose(without_half(*round.highest, lost));
+    }
     Proposal next = *round.highest;
     ++next.rank.give_ups;
     // The lost acceptors were a majority, and may have gone on without the others (S4, S7).
     if (auto& record = next.state.record) {
         mark_as_copy(*record);
-        if (record->is_from_copy) record->given_up = asked.lost;
+        if (record->is_from_copy) record->given_up = lost;
         ++record->revision.value;  // so that no write in flight takes the mark away
     }
     next.former.clear();
@@ -432,7 +438,11 @@ void Participant::propose(Proposal next) {
 // longer desired could leave while the change still needs it.
 bool Participant::end_accept() {
     Round& round = *round_;
-    if (!is_quorum(round.agreeing, *round.proposed)) {
+    const bool half_agrees =
+        round.has_won_tie && std::ranges::all_of(round.proposed->acceptors, [&](const auto& name) {
+            return std::ranges::contains(round.agreeing, name);
+        });
+    if (!half_agrees && !is_quorum(round.agreeing, *round.proposed)) {
         if (now_ < round.ends_at) return false;
         give_up(no_quorum);
         return true;

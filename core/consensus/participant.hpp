@@ -117,6 +117,7 @@ class Participant {
         bool carries_request = false;  // false: it only ends an earlier change of acceptors
         std::optional<Refused> refusal = {};
         std::optional<KeyList> staying = {};  // as in its Prepare
+        bool has_won_tie = false;             // then the whole of its half is a quorum
     };
 
     struct LastPoll {
@@ -146,7 +147,7 @@ class Participant {
     bool still_listens() const;
     bool were_long_silent(const std::vector<Ordinal>& replicas) const;
     bool propose_change();
-    void propose_give_up(const GiveUpAcceptors& give_up);
+    void propose_give_up(const std::vector<Ordinal>& lost);
     void propose(Proposal next);
     bool end_accept();
     void back_off();

@@ -26,7 +26,8 @@ std::vector<MemberId> applied_voters(const DiskReport& disk) {
 }  // namespace
 
 void note_voters_reached(Facts& facts) {
-    if (facts.settings.site.empty() || !facts.etcd_running || !serves(facts, facts.settings.self))
+    if (!may_be_taken_over(facts.settings) || !facts.etcd_running ||
+        !serves(facts, facts.settings.self))
         return;
     const MemberList* list = newest_list(facts);
     if (list == nullptr) return;

@@ -11,7 +11,11 @@
 
 namespace quorate {
 
-// Call after each probe. Without a site, nothing is noted.
+inline bool may_be_taken_over(const Settings& settings) {
+    return !settings.site.empty() || !settings.tiebreak.empty();
+}
+
+// Call after each probe. Without a site and a tie-breaker, nothing is noted.
 void note_voters_reached(Facts& facts);
 
 // Adds Reach::voters if `disk`, the report from which `reach` was made, has the evidence.

@@ -13,6 +13,7 @@
 #include "core/facts/judging.hpp"
 #include "core/facts/memory.hpp"
 #include "core/facts/sizes.hpp"
+#include "core/facts/tie.hpp"
 
 namespace quorate {
 namespace {
@@ -45,8 +46,10 @@ void begin_life(State& state, const AgentStarted& started) {
     if (state.restart.phase == RestartPhase::ending)
         fresh.facts.repairs.approvals = std::move(state.facts.repairs.approvals);
     fresh.facts.found_etcd = started.running;
-    if (started.running && started.running->pid == state.facts.etcd_pid)
+    if (started.running && started.running->pid == state.facts.etcd_pid) {
         fresh.facts.voters_reached = state.facts.voters_reached;
+        fresh.facts.tie = std::move(state.facts.tie);
+    }
     fresh.facts.etcd_running = started.running.has_value();
     fresh.facts.etcd_pid = started.running ? started.running->pid : 0;
     state = std::move(fresh);
@@ -57,6 +60,8 @@ void note_service(State& state) {
     if (some_member_serves(facts)) {
         facts.none_serves_since.reset();
         facts.backup = {};
+        facts.tie.stage = TieStage::open;
+        facts.tie.failure.clear();
         // How far the log of a running etcd reaches is only certain while no member can commit
         // (S7). Kept until the next loss of quorum, it would hide the writes that were acknowledged
         // in between.
@@ -169,6 +174,7 @@ void note_progress(State& state, const Progress& before) {
         state.change = ChangeState{};
         facts.list_current = false;
     }
+    if (before.epoch != Epoch{} && before.epoch < now.epoch) note_new_epoch(state);
     if (now.turn != before.turn) facts.operations.turn_seen_at = state.now;
     if (now.maintenance != before.maintenance) facts.repairs.maintenance_seen_at = state.now;
     if (now.operation == before.operation && now.stage == before.stage) return;
@@ -389,6 +395,9 @@ struct Fold {
     }
     void operator()(const LeaderSiteSet& seen) const {
         state.facts.settings.leader_site = seen.site;
+    }
+    void operator()(const TiebreakSet& seen) const {
+        state.facts.settings.tiebreak = seen.tiebreak;
     }
     void operator()(const RepairApproved& seen) const {
         forget_approval(state.facts, seen.replica);

@@ -9,6 +9,7 @@
 #include "core/facts/fold_record.hpp"
 #include "core/facts/history.hpp"
 #include "core/facts/judging.hpp"
+#include "core/facts/tie.hpp"
 
 namespace quorate {
 namespace {
@@ -111,6 +112,7 @@ struct FoldResult {
         }
     }
     void operator()(const VersionLowered&) const {}  // note_operation_step() takes it
+    void operator()(const TieBroken&) const {}       // note_tie() takes it
     void operator()(const BackupRead& read) const {
         if (done && !some_member_serves(state.facts)) state.facts.backup.read = read;
     }
@@ -311,6 +313,10 @@ void fold_outcome(State& state, const CommandEnded& ended) {
     if (done && (recorded || std::holds_alternative<ExamineDisk>(command.body) ||
                  std::holds_alternative<SetAsideData>(command.body)))
         state.replica.retry_at = state.now;
+    // Clients wait for the order that follows the position of this survivor.
+    if (done && std::holds_alternative<WriteRecord>(command.body) &&
+        stage_of_tie(state.facts) == TieStage::taken_over)
+        state.cluster.retry_at = state.now;
     if (met_a_newer_record(state, command, ended)) {
         state.replica.retry_at = state.now;
         state.volume.retry_at = state.now;
@@ -318,6 +324,7 @@ void fold_outcome(State& state, const CommandEnded& ended) {
         state.change.retry_at = state.now;
     }
     note_operation_step(state, command, ended);
+    note_tie(state, command, ended, text_of(ended.outcome));
     std::visit(FoldResult{state, command, done}, ended.result);
 }
 

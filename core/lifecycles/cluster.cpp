@@ -6,6 +6,7 @@
 
 #include "core/facts/evidence.hpp"
 #include "core/facts/memory.hpp"
+#include "core/facts/tie.hpp"
 #include "core/lifecycles/table.hpp"
 #include "core/rules/approval.hpp"
 #include "core/rules/backup/witness.hpp"
@@ -13,6 +14,7 @@
 #include "core/rules/quorum.hpp"
 #include "core/rules/readiness.hpp"
 #include "core/rules/record_edits.hpp"
+#include "core/rules/tiebreak.hpp"
 
 namespace quorate {
 namespace {
@@ -140,7 +142,7 @@ bool is_approved(const Facts& facts) {
     return facts.approved_token && approves_recovery(*facts.approved_token, *facts.record);
 }
 // The rebuild that a person approved, or one that loses no acknowledged write and so needs no
-// approval.
+// approval: that of an only replica, or of the half that has won the tie.
 std::optional<Rebuild> approved_rebuild(const State& state) {
     const Facts& facts = state.facts;
     const auto plan = recovery_plan(state);
@@ -152,13 +154,26 @@ std::optional<Rebuild> approved_rebuild(const State& state) {
                       best.ordinal == facts.settings.self && facts.disk &&
                       facts.disk->last >= best.position && !sole_voter_is_starting(state);
     if (!by_token && facts.settings.policy.asks_first) return std::nullopt;
-    if ((!by_token && !free) || replica_beyond(facts, best)) return std::nullopt;
+    if (replica_beyond(facts, best)) return std::nullopt;
+    // The store of the backup may be lost with the other half, which has taken no write.
+    if (stage_of_tie(facts) == TieStage::taken_over && plan->every_quorum_survives &&
+        allows_take_over(facts, *plan))
+        return Rebuild{best.ordinal, best.position, plan->bump, plan->token};
+    if (!by_token && !free) return std::nullopt;
     if (backup_is_awaited(facts)) return std::nullopt;  // the bump must lead past it
     if (!by_token && loss_by_backup(facts) != RebuildLoss::none) return std::nullopt;
     return Rebuild{best.ordinal, best.position, plan->bump, plan->token};
 }
 bool rebuild_may_be_ordered(const State& state) {
     return survivors_had_time(state) && retry_is_due(state) && approved_rebuild(state);
+}
+
+bool tie_may_be_won(const State& state) { return bid_for_tie(state).has_value(); }
+bool tie_is_won(const State& state) { return give_up_of_half(state).has_value(); }
+// The other agents of the half have yet to write their positions, and no person is needed for that.
+bool take_over_is_under_way(const State& state) {
+    return stage_of_tie(state.facts) == TieStage::taken_over &&
+           state.now < state.cluster.since + state.facts.settings.policy.quorum_lost_after;
 }
 
 // The rebuild of this survivor may have begun already, so no other replica takes its place.
@@ -269,6 +284,12 @@ void record_survivor(const State& state, Turn<ClusterState>& turn) {
 void order_rebuild(const State& state, Turn<ClusterState>& turn) {
     write(state, turn, with_rebuild(state.facts, *approved_rebuild(state)));
 }
+void break_tie(const State& state, Turn<ClusterState>& turn) {
+    turn.commands.emplace_back(*bid_for_tie(state));
+}
+void give_up_half(const State& state, Turn<ClusterState>& turn) {
+    turn.commands.emplace_back(*give_up_of_half(state));
+}
 void park(const State& state, Turn<ClusterState>& turn) {
     enter(state, turn);
     Cause why = cause_to_park(state);
@@ -309,16 +330,21 @@ constexpr Rule<ClusterState> rules[] = {
 
     {C23,  quorum_lost, rebuild_is_ordered,              enter,           rebuilding,  "a rebuild is pending"},
     {C17,  quorum_lost, quorum_is_back,                  enter,           following,   "a member is serving again, or the cluster is paused"},
+    {C30,  quorum_lost, tie_may_be_won,                  break_tie,       quorum_lost, "half of the voters are away, and the others have every acknowledged write; tries to win the tie"},
+    {C31,  quorum_lost, tie_is_won,                      give_up_half,    quorum_lost, "this half has won the tie; gives the servers of the other half up"},
     {wait, quorum_lost, record_is_busy},
     {wait, quorum_lost, survivor_cannot_be_recorded},
     {C18,  quorum_lost, survivor_is_unrecorded,          record_survivor, quorum_lost, "writes this volume's last log position to the record"},
     {C21,  quorum_lost, rebuild_may_be_ordered,          order_rebuild,   quorum_lost, "the rebuild is approved, or is lossless and needs no approval; writes the rebuild request to the record"},
+    {wait, quorum_lost, take_over_is_under_way},
     {C19,  quorum_lost, survivors_had_time,              park,            parked,      "the other replicas did not return in time, and a rebuild cannot start automatically; waits for a person"},
 
     {wait, parked,      order_waits_for_survivor},
     {C28,  parked,      ordered_survivor_is_scaled_away, park,            parked,      "the pending rebuild needs a replica that was scaled down; waits for that replica"},
     {C24,  parked,      rebuild_is_ordered,              enter,           rebuilding,  "a rebuild is pending"},
     {C20,  parked,      quorum_is_back,                  enter,           following,   "a member is serving again, or the cluster is paused"},
+    {C32,  parked,      tie_may_be_won,                  break_tie,       parked,      "half of the voters are away, and the others have every acknowledged write; tries to win the tie"},
+    {C33,  parked,      tie_is_won,                      give_up_half,    parked,      "this half has won the tie; gives the servers of the other half up"},
     {wait, parked,      record_is_busy},
     {C29,  parked,      survivor_may_be_recorded,        record_survivor, parked,      "this volume was examined late, or the record lacks its last log position; writes that position to the record"},
     {C22,  parked,      rebuild_may_be_ordered,          order_rebuild,   parked,      "the rebuild is approved, or is lossless and needs no approval; writes the rebuild request to the record"},

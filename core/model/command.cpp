@@ -43,6 +43,8 @@ struct CommandName {
     const char* operator()(const RepairMembers&) const { return "RepairMembers"; }
     const char* operator()(const PrepareGeneration&) const { return "PrepareGeneration"; }
     const char* operator()(const SetDowngrade&) const { return "SetDowngrade"; }
+    const char* operator()(const BreakTie&) const { return "BreakTie"; }
+    const char* operator()(const GiveUpHalf&) const { return "GiveUpHalf"; }
     const char* operator()(const WakeAt&) const { return "WakeAt"; }
     const char* operator()(const ExitAgent&) const { return "ExitAgent"; }
 };

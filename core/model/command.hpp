@@ -12,6 +12,7 @@
 #include "core/model/disk.hpp"
 #include "core/model/members.hpp"
 #include "core/model/record.hpp"
+#include "core/model/tiebreak.hpp"
 
 namespace quorate {
 
@@ -253,7 +254,8 @@ using CommandBody =
                  RemoveMember, MoveLeader, CompareContent, DisarmCorrupt, ProbeReplicas, WakeAt,
                  ExitAgent, Compact, Defragment, DisarmNospace, AskPeers, RunBackup, PrepareData,
                  InstallData, DiscardPreparedData, KeepGeneration, HandOver, AskBackup,
-                 DeleteFormerData, RepairMembers, PrepareGeneration, SetDowngrade>;
+                 DeleteFormerData, RepairMembers, PrepareGeneration, SetDowngrade, BreakTie,
+                 GiveUpHalf>;
 
 struct Command {
     CommandId id;

@@ -22,6 +22,7 @@ struct ObservationName {
     const char* operator()(const SyncsTimed&) const { return "SyncsTimed"; }
     const char* operator()(const RepairsSet&) const { return "RepairsSet"; }
     const char* operator()(const LeaderSiteSet&) const { return "LeaderSiteSet"; }
+    const char* operator()(const TiebreakSet&) const { return "TiebreakSet"; }
     const char* operator()(const RepairApproved&) const { return "RepairApproved"; }
     const char* operator()(const MaintenanceRequested&) const { return "MaintenanceRequested"; }
     const char* operator()(const HealthChecked&) const { return "HealthChecked"; }

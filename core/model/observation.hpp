@@ -18,6 +18,7 @@
 #include "core/model/peer.hpp"
 #include "core/model/policy.hpp"
 #include "core/model/record.hpp"
+#include "core/model/tiebreak.hpp"
 
 namespace quorate {
 
@@ -162,8 +163,9 @@ struct VersionLowered {
     LogIndex index;  // a member that has applied this entry knows the lower cluster version
     bool operator==(const VersionLowered&) const = default;
 };
-using CommandResult = std::variant<Nothing, DiskReport, EtcdSpawned, LeaseGranted, MemberList,
-                                   LearnerAdded, ContentCompared, BackupRead, VersionLowered>;
+using CommandResult =
+    std::variant<Nothing, DiskReport, EtcdSpawned, LeaseGranted, MemberList, LearnerAdded,
+                 ContentCompared, BackupRead, VersionLowered, TieBroken>;
 
 struct CommandEnded {
     CommandId id;
@@ -182,11 +184,12 @@ struct PeerReported {
 };
 
 // Append new observations at the end: field numbers depend on the position.
-using Observation = std::variant<AgentStarted, DesiredSeen, RecordSeen, ReplicaProbed, MembersSeen,
-                                 EtcdExited, LeaseLost, TimerFired, StopRequested, RecoveryApproved,
-                                 CommandEnded, UnknownObservation, PeerReported, OperationRequested,
-                                 CancelRequested, HealthChecked, FormerDataSeen, SyncsTimed,
-                                 RepairsSet, RepairApproved, MaintenanceRequested, LeaderSiteSet>;
+using Observation =
+    std::variant<AgentStarted, DesiredSeen, RecordSeen, ReplicaProbed, MembersSeen, EtcdExited,
+                 LeaseLost, TimerFired, StopRequested, RecoveryApproved, CommandEnded,
+                 UnknownObservation, PeerReported, OperationRequested, CancelRequested,
+                 HealthChecked, FormerDataSeen, SyncsTimed, RepairsSet, RepairApproved,
+                 MaintenanceRequested, LeaderSiteSet, TiebreakSet>;
 
 struct Event {
     EventSeq seq;

@@ -79,6 +79,8 @@ struct Settings {
     FeatureLevel feature_level = {};  // of this agent's build
     std::string site = {};            // of this replica (core/rules/sites.hpp); empty: it has none
     std::string leader_site = {};     // the site that is to lead; empty: any site may lead
+    // Random, and another one each time that a person sets a tie-breaker. Empty: there is none.
+    std::string tiebreak = {};
     bool operator==(const Settings&) const = default;
 
     // Ordinals from this number on have no address, and can be neither probed nor added.

@@ -100,7 +100,8 @@ struct ClusterRecord {
     // An agent put this record back from its copy, and no member that serves has updated it yet.
     // Replicas may have joined or run after the copy was made, so it does not show where logs end.
     bool is_from_copy = false;
-    // On servers, with `is_from_copy`: the replicas that a person has declared lost.
+    // On servers, with `is_from_copy`: the replicas that a person has declared lost. Without it:
+    // the half that has lost a tie (core/model/tiebreak.hpp).
     std::vector<Ordinal> given_up = {};
     UnknownFields unknown = {};
     // Agents use only the features up to this level (core/lifecycles/features.cpp).

@@ -183,7 +183,7 @@ struct StopLimit {
 };
 
 // What all voters had reached while the running etcd of this replica served. Only a replica with a
-// site notes it (core/facts/acknowledged.hpp).
+// site or a tie-breaker notes it (core/facts/acknowledged.hpp).
 struct VotersReached {
     LogIndex applied;  // by each voter; 0: this etcd has not served beside all voters
     LogIndex commit;   // by any voter
@@ -271,6 +271,7 @@ struct Facts {
     RepairFacts repairs;
     std::optional<StopLimit> stop_limit;
     VotersReached voters_reached;
+    TieFacts tie;
     bool operator==(const Facts&) const = default;
 };
 

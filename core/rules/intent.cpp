@@ -6,6 +6,7 @@
 #include "core/facts/evidence.hpp"
 #include "core/facts/memory.hpp"
 #include "core/facts/sizes.hpp"
+#include "core/facts/tie.hpp"
 #include "core/rules/content.hpp"
 #include "core/rules/identity.hpp"
 #include "core/rules/quorum.hpp"
@@ -15,6 +16,7 @@
 #include "core/rules/sites.hpp"
 #include "core/rules/space.hpp"
 #include "core/rules/take_over.hpp"
+#include "core/rules/tiebreak.hpp"
 
 namespace quorate {
 namespace {
@@ -154,7 +156,9 @@ bool entry_needs_lease(const State& state, Ordinal ordinal, const ReplicaEntry& 
     const Facts& facts = state.facts;
     if (asks(entry) && removal_is_held(state, entry.member_id)) return false;
     const bool desired = facts.desired->includes(ordinal);
-    if (asks(entry)) return (desired && !content_is_undecided(facts)) || entry.member_id.value != 0;
+    if (asks(entry))
+        return (desired && !content_is_undecided(facts) && !return_is_delayed(state, ordinal)) ||
+               entry.member_id.value != 0;
     if (entry.member_id.value == 0) return false;
     if (!desired) return true;
     // etcd no longer lists the member, but its replica still tries to start under that id.
@@ -257,7 +261,8 @@ std::optional<PlanView> view_of(const State& state, const MemberList& list, Appr
         const bool listed =
             entry.member_id.value != 0 && find_member(list, entry.member_id) != nullptr;
         if (entry.member_id.value != 0 && !listed) view.expelling.push_back(ordinal);
-        if (asks(entry) && entry.member_id.value == 0 && !content_is_undecided(facts))
+        if (asks(entry) && entry.member_id.value == 0 && !content_is_undecided(facts) &&
+            !return_is_delayed(state, ordinal))
             view.asking.push_back(ordinal);
     }
     if (is_adopting(facts.record)) return while_adopting(std::move(view), *facts.record);
@@ -273,7 +278,8 @@ bool departing(const Facts& facts) {
 bool wants_etcd(const State& state) {
     const Facts& facts = state.facts;
     if (state.replica.phase != ReplicaPhase::serving || !facts.record) return false;
-    if (facts.settings.given_up_by || facts.history.conflict) return false;
+    if (facts.settings.given_up_by || facts.history.conflict || has_lost_the_tie(facts))
+        return false;
     if (facts.record->rebuild && !rebuild_is_void(facts)) return false;
     if (restore_holds_etcd(facts)) return false;
     const ReplicaEntry* entry = own_entry(facts);
@@ -399,7 +405,7 @@ bool quorum_is_lost(const State& state) {
     if (!facts.none_serves_since || only_member_is_being_defragmented(state)) return false;
     const Policy& policy = facts.settings.policy;
     // After two probe periods, every member has been asked since this agent started.
-    const Span wait = majority_is_known_lost(facts)
+    const Span wait = majority_is_known_lost(facts) || halves_of(facts)
                           ? std::min(policy.probe_period * 2, policy.quorum_lost_after)
                           : policy.quorum_lost_after;
     return state.now >= *facts.none_serves_since + wait;
@@ -419,7 +425,8 @@ std::optional<RecoveryPlan> recovery_plan(const State& state) {
 std::optional<RecoveryPlan> recovery_plan(const State& state, const ClusterRecord& record) {
     auto plan = plan_recovery(record);
     if (!plan) return plan;
-    if (every_quorum_survives(state.facts, record, *plan)) {
+    if (every_quorum_survives(state.facts, record, *plan) &&
+        !other_half_may_have_won(state.facts, record)) {
         plan->every_quorum_survives = true;
         plan->may_lose = false;
         plan->bump = {};

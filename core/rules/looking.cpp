@@ -10,6 +10,7 @@
 #include "core/rules/backoff.hpp"
 #include "core/rules/content.hpp"
 #include "core/rules/intent.hpp"
+#include "core/rules/tiebreak.hpp"
 
 namespace quorate {
 namespace {
@@ -192,6 +193,7 @@ const char* because_of_look(RuleId rule) {
         {RuleId::E04, "chooses the replicas to probe"},
         {RuleId::E05, "asks the other agents for the last log position they saw on this volume"},
         {RuleId::E06, "no member serves; asks the store of the backup for its newest revision"},
+        {RuleId::E07, "half of the voters are away; asks the tie-breaker whether they have won"},
     };
     for (const Reason& reason : reasons)
         if (reason.rule == rule) return reason.text;
@@ -211,6 +213,7 @@ std::vector<Look> wanted_looks(const State& state) {
         looks.push_back({RuleId::E03, ExamineDisk{}});
     if (wants_memory(state)) looks.push_back({RuleId::E05, AskPeers{silent_peers(facts)}});
     if (wants_backup(state)) looks.push_back({RuleId::E06, *question_for_backup(facts)});
+    if (const auto look = look_at_tie(state)) looks.push_back({RuleId::E07, *look});
     auto interest = ordinals_of_interest(facts);
     if (interest != state.probed) looks.push_back({RuleId::E04, ProbeReplicas{interest}});
     return looks;

@@ -7,6 +7,7 @@
 #include "core/base/mix.hpp"
 #include "core/facts/evidence.hpp"
 #include "core/facts/memory.hpp"
+#include "core/facts/tie.hpp"
 #include "core/rules/identity.hpp"
 #include "core/rules/maintenance.hpp"
 
@@ -205,7 +206,7 @@ bool own_entry_is_outdated(const State& state) {
     if (entry->member_id.value == 0) return true;
     if (facts.record->cluster_id.value == 0) return true;
     if (status->serves && facts.record->stage == RecordStage::forming) return true;
-    if (status->serves && facts.record->rebuild) return true;
+    if (status->serves && (facts.record->rebuild || record_has_no_open_tie(facts))) return true;
     if (healthy(*status) && entry->surviving) return true;
     if (names_release(*status) && entry->etcd_version != status->version) return true;
     // The first high-water mark is written at once. From then on, an empty volume means that data

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/facts/acknowledged.hpp"
 #include "core/facts/evidence.hpp"
 #include "core/facts/memory.hpp"
 #include "core/rules/quorum.hpp"
@@ -58,6 +59,18 @@ bool every_quorum_survives(const Facts& facts, const ClusterRecord& record,
     return voters.size() < witnesses + quorum(voters.size());
 }
 
+ClusterRecord with_reported_survivors(const Facts& facts) {
+    ClusterRecord record = with_survivor(facts);
+    for (auto& [replica, entry] : record.replicas) {
+        const ProbeFact* probe = facts.probes.find(replica);
+        if (replica == facts.settings.self || entry.claim != VolumeClaim::holding ||
+            probe == nullptr || probe->status.machine_is_away)
+            continue;
+        if (const auto reach = reported_reach(facts, replica)) entry.surviving = reach->last;
+    }
+    return record;
+}
+
 std::optional<ClusterRecord> record_after_give_up(const State& state) {
     const Facts& facts = state.facts;
     const ClusterPhase phase = state.cluster.phase;
@@ -66,17 +79,11 @@ std::optional<ClusterRecord> record_after_give_up(const State& state) {
         phase == ClusterPhase::parked ||
         (phase == ClusterPhase::quorum_lost &&
          state.now >= state.cluster.since + facts.settings.policy.peers_wait);
-    if (facts.settings.site.empty() || !all_have_read || !facts.disk || own_entry(facts) == nullptr)
+    if (!may_be_taken_over(facts.settings) || !all_have_read || !facts.disk ||
+        own_entry(facts) == nullptr)
         return std::nullopt;
-    ClusterRecord record = with_survivor(facts);
+    ClusterRecord record = with_reported_survivors(facts);
     mark_as_copy(record);
-    for (auto& [replica, entry] : record.replicas) {
-        const ProbeFact* probe = facts.probes.find(replica);
-        if (replica == facts.settings.self || entry.claim != VolumeClaim::holding ||
-            probe == nullptr || probe->status.machine_is_away)
-            continue;
-        if (const auto reach = reported_reach(facts, replica)) entry.surviving = reach->last;
-    }
     return record;
 }
 

@@ -13,9 +13,12 @@ namespace quorate {
 bool every_quorum_survives(const Facts& facts, const ClusterRecord& record,
                            const RecoveryPlan& plan);
 
-// The record as it will be once the servers that are away are given up. Without a majority of the
-// servers no record can be written, so the positions come from the agents' reports. nullopt: this
-// replica has no site, or the agents have not read their volumes yet.
+// Without a majority of the servers no record can be written, so the positions of the survivors
+// come from the agents' reports. This agent must have read its volume, and have an entry.
+ClusterRecord with_reported_survivors(const Facts& facts);
+
+// The record as it will be once the servers that are away are given up. nullopt: this replica has
+// neither a site nor a tie-breaker, or the agents have not read their volumes yet.
 std::optional<ClusterRecord> record_after_give_up(const State& state);
 
 // How far the survivor raises revisions for the order in the record. The other survivors may have

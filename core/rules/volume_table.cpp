@@ -9,6 +9,7 @@
 #include "core/facts/history.hpp"
 #include "core/facts/memory.hpp"
 #include "core/facts/sizes.hpp"
+#include "core/facts/tie.hpp"
 #include "core/model/lost_writes.hpp"
 #include "core/rules/admission.hpp"
 #include "core/rules/identity.hpp"
@@ -208,6 +209,18 @@ bool report_of_survivor_is_awaited(const State& state) {
     const Span limit = policy.stop_grace + policy.survivors_wait + time_for_data(facts);
     return bump_of_rebuild(state) != facts.record->rebuild->bump &&
            state.now < std::max(facts.rebuild_seen_at, facts.slept_at) + limit;
+}
+// With a tie-breaker no person has vouched that the other half is off. A survivor that still runs
+// could be a quorum together with that half (S35).
+bool other_survivor_may_run(const State& state) {
+    const Facts& facts = state.facts;
+    return !facts.settings.tiebreak.empty() && is_as_approved(state) &&
+           facts.disk->identity->epoch == facts.record->epoch &&
+           bump_of_rebuild(state) != facts.record->rebuild->bump;
+}
+bool other_survivor_has_not_stopped(const State& state) {
+    return other_survivor_may_run(state) && !report_of_survivor_is_awaited(state) &&
+           record_is_writable(state) && retry_is_due(state);
 }
 bool rebuild_is_due(const State& state) {
     return is_as_approved(state) && old_epoch_is_silent(state.facts) && others_had_time(state) &&
@@ -531,6 +544,9 @@ bool reach_is_awaited(const Case& volume) {
            state.replica.phase == ReplicaPhase::examining &&
            some_reach_is_awaited(state.facts, state.now);
 }
+bool other_half_has_won(const Case& volume) {
+    return etcd_may_start(volume) && has_lost_the_tie(volume.state().facts);
+}
 bool has_another_history(const Case& volume) {
     return etcd_may_start(volume) && volume.state().facts.history.conflict;
 }
@@ -613,6 +629,8 @@ constexpr std::array table{
 
     row  <outdated_order_is_to_be_refused> (X41, refuse_order, "the approval of the rebuild is from an old copy of the record; cancels the rebuild"),
     waits<order_may_be_outdated>           ("the record cannot be written right now"),
+    row  <other_survivor_has_not_stopped>  (X49, refuse_order, "another survivor has not reported that its etcd has stopped; cancels the rebuild"),
+    waits<other_survivor_may_run>          ("another survivor has yet to report that its etcd has stopped"),
     row  <rebuild_is_due>                  (X10, rebuild, "a rebuild from this volume is approved; rebuilds the cluster"),
     waits<is_as_approved>                  ("other members from before the rebuild still answer, or may come back"),
     parks<survivor_is_only_member>         (X11, "this is the only member, and its volume is not the one approved for the rebuild; the data was left in place", restore_last_copy),
@@ -656,6 +674,8 @@ constexpr std::array table{
     waits<admission_cannot_be_asked>       ("the record cannot be written right now"),
     row  <learner_is_condemned>            (X38, ask_admission, "etcd rejected this replica's data after it joined; asks to join again", name_so_far),
     row  <nothing_is_left>                 (X27, ask_admission, "there is no data to start from; asks to join as a learner", what_is_left),
+    parks<other_half_has_won>              (X50, "the other half has won the tie, and goes on without this one; etcd stays stopped, so that no client reads old data",
+                                                 {"repair the network, and this replica joins again by itself. Only if the other half is lost for good, run", ActionKind::plan_recovery}),
     row  <has_another_history>             (X44, set_aside, "the other members went back and have gone on without writes that this volume holds; sets the data aside", both_histories),
     waits<admission_is_not_applied>        ("a member has not yet applied the addition of this learner"),
     waits<member_list_is_awaited>          ("members may have restarted since this learner was added, and etcd has not listed it since"),

@@ -194,6 +194,7 @@ void describe(Fields<Facts>& fields) {
         .absent_when_fresh(&Facts::history)
         .absent_when_fresh(&Facts::repairs)
         .absent_when_fresh(&Facts::voters_reached)
+        .absent_when_fresh(&Facts::tie)
         .from(40, &Facts::learners_differed)
         .from(37, &Facts::peers)
         .from(42, &Facts::rebuild_seen_at)

@@ -173,6 +173,9 @@ constexpr FaultKind kinds[] = {
     {move_address,   "move address",  network, transient,     Shape::replica,        at_once, 0, 0},
     // The server is cut off, and a person there gives the others up and approves the rebuild.
     {take_over,      "take over",     person,  operator_step, Shape::replica,        minutes(3), 0, 0},
+    // The bucket of the tie-breaker does not answer this server, or takes up to so many seconds.
+    {bucket_away,    "bucket away",   network, transient,     Shape::replica,        lasting, 0, 0},
+    {slow_bucket,    "slow bucket",   network, transient,     Shape::number,         lasting, 1, 15},
 };
 // clang-format on
 
@@ -372,7 +375,7 @@ const FaultKind& kind_of(Fault fault) { return kinds[static_cast<std::size_t>(fa
 
 bool is_drawn(Fault fault) {
     return fault != lose_answer && fault != lose_request && fault != upgrade &&
-           fault != roll_upgrade;
+           fault != roll_upgrade && fault != bucket_away && fault != slow_bucket;
 }
 
 bool needs_a_host(Fault fault) {
@@ -382,7 +385,7 @@ bool needs_a_host(Fault fault) {
            std::find(std::begin(others), std::end(others), fault) != std::end(others);
 }
 
-bool needs_servers(Fault fault) { return fault >= crash_server && fault <= take_over; }
+bool needs_servers(Fault fault) { return fault >= crash_server && fault <= slow_bucket; }
 
 Version release_of(std::uint32_t number) {
     return {number / 10'000, number / 100 % 100, number % 100};

@@ -148,6 +148,8 @@ enum class Fault : std::uint8_t {
     copy_machine,
     move_address,
     take_over,
+    bucket_away,
+    slow_bucket,
     count_,
 };
 inline constexpr auto faults_count = static_cast<std::size_t>(Fault::count_);
@@ -186,7 +188,8 @@ struct FaultKind {
 const FaultKind& kind_of(Fault fault);
 
 // False for faults that are never drawn: those that only affect the command that they wait for, and
-// an upgrade, whose order a person decides.
+// an upgrade, whose order a person decides. Only lives with a tie-breaker have faults of its
+// bucket.
 bool is_drawn(Fault fault);
 
 // Faults of the host's API and of its store, which servers do not have.

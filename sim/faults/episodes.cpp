@@ -354,6 +354,8 @@ bool Episodes::apply_now(const Episode& episode) {
         case Fault::staggered:
         case Fault::bad_storage:
         case Fault::pause_server:
+        case Fault::bucket_away:
+        case Fault::slow_bucket:
         case Fault::count_:
             break;
     }

@@ -106,6 +106,7 @@ void Episodes::refresh_network() {
                     one.episode.one == from);
         });
         network.swallow(from, is_active(Fault::blackhole, from));
+        world_.bucket.is_away_for[from] = is_active(Fault::bucket_away, from);
         world_.names.silence(from, is_active(Fault::no_names, from));
         const bool expired = is_active(Fault::expired, from);
         moved |= expired != network.expired(from);
@@ -113,8 +114,10 @@ void Episodes::refresh_network() {
         if (away == !network.reaches_store(from)) continue;
         world_.cut_store(from, away);
     }
+    world_.bucket.slow = {};
     for (const Active& active : active_) {
         const Episode& e = active.episode;
+        if (e.fault == Fault::slow_bucket) world_.bucket.slow = seconds(std::int64_t{e.number});
         if (e.fault == Fault::loss) weather.lost = std::max(weather.lost, e.number);
         if (e.fault == Fault::duplicate) weather.twice = std::max(weather.twice, e.number);
         if (e.fault == Fault::delay)

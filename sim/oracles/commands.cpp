@@ -96,7 +96,10 @@ void Oracles::carrying_out(std::uint8_t agent, const Command& command) {
         if (aside->reason == "etcd-keeps-exiting") taken_for_damaged(agent);
     }
     if (const auto* stamp = std::get_if<StampVolume>(&command.body)) stamping(agent, *stamp);
-    if (const auto* write = std::get_if<WriteRecord>(&command.body)) writing(agent, *write);
+    if (const auto* write = std::get_if<WriteRecord>(&command.body)) {
+        check_take_over(agent, *write);
+        writing(agent, *write);
+    }
     if (const auto* rebuild = std::get_if<RebuildEtcd>(&command.body)) rebuilding(agent, *rebuild);
 }
 
@@ -196,6 +199,7 @@ void Oracles::rebuilding(std::uint8_t o, const RebuildEtcd& how) {
     const Volume& volume = world_.volumes[o];
     if (!volume.data || !volume.identity || volume.identity->epoch == how.epoch) return;
     ++findings_.counts.rebuilds;
+    check_rebuild_of_half(o);
     for (std::uint8_t other = 0; other < Network::size; ++other) {
         const EtcdData* old = world_.cluster.data(other);
         const bool visible = world_.network.linked(o, other) &&

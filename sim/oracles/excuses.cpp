@@ -167,6 +167,11 @@ constexpr ExcuseRow excuses[] = {
      "after a give-up, an agent changes the cluster with a lease that only its own side has "
      "granted. The oracles follow the other side, and cannot check whether that lease has expired",
      "when the oracles follow the side of that agent again, or a person has chosen a side"},
+    {Excuse::cancelled_rebuild, ExcuseKind::gap, "L7",
+     "the only acceptor is put back to a copy with an order to rebuild that was cancelled since, "
+     "and reaches no other server before it carries that order out. Its data is then of an epoch "
+     "that the record does not have, and no plan offers it",
+     "when a person restores a backup, or salvages that data"},
 };
 // clang-format on
 

@@ -54,6 +54,7 @@ enum class Excuse : std::uint8_t {
     overdue_lock_out,
     another_history,
     lease_of_other_side,
+    cancelled_rebuild,
     count_,
 };
 inline constexpr auto excuses_count = static_cast<std::size_t>(Excuse::count_);

@@ -63,6 +63,7 @@ struct OracleCounts {
     std::uint64_t unfinished = 0;    // L11: looks at agents that have begun something
     std::uint64_t proposals = 0;     // S26: that were chosen; only without a host
     std::uint64_t give_ups = 0;      // S26: ... of these, by a person
+    std::uint64_t take_overs = 0;    // S35: rebuilds after a won tie
     InvariantCounts core;
     ExcuseCounts excused{};
 };
@@ -113,6 +114,7 @@ inline constexpr OracleCounter oracle_counters[] = {
 inline void add(OracleCounts& to, const OracleCounts& more) {
     for (const OracleCounter& counter : oracle_counters)
         to.*counter.place += more.*counter.place;
+    to.take_overs += more.take_overs;
 }
 
 inline std::string name(std::uint8_t o) { return "replica " + std::to_string(int{o}); }

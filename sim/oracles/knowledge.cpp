@@ -52,6 +52,7 @@ struct Impossible {
     std::string operator()(const SyncsTimed&) const { return {}; }
     std::string operator()(const RepairsSet&) const { return {}; }
     std::string operator()(const LeaderSiteSet&) const { return {}; }
+    std::string operator()(const TiebreakSet&) const { return {}; }
     std::string operator()(const RepairApproved&) const { return {}; }
     std::string operator()(const MaintenanceRequested&) const { return {}; }
     std::string operator()(const UnknownObservation&) const { return {}; }

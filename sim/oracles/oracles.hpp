@@ -169,6 +169,8 @@ class Oracles : private PartOfWorld {
     void taken_for_damaged(std::uint8_t o);
     bool holds_a_term_led_twice(std::uint8_t o) const;
     void writing(std::uint8_t agent, const WriteRecord& write);
+    void check_take_over(std::uint8_t agent, const WriteRecord& write);
+    void check_rebuild_of_half(std::uint8_t o);
     void rebuilding(std::uint8_t o, const RebuildEtcd& how);
     Revision as_clients_count(const EtcdData& data, std::int64_t writes) const;
     void check_evidence_of_loss(std::uint8_t agent, const View& target);
@@ -261,6 +263,7 @@ class Oracles : private PartOfWorld {
     std::array<Minute, Network::size> minute_{};
     std::array<Instant, Network::size> leads_since_{};
     std::vector<Approval> approved_;
+    std::optional<Approval> ordered_by_tie_;    // the last order that no person has approved
     std::map<std::uint64_t, Claim> stamped_;    // by nonce
     Revision highest_;                          // that was ever acknowledged
     std::map<ClusterId, Revision> highest_of_;  // ... by the cluster as it was founded or restored

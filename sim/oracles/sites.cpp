@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "core/facts/evidence.hpp"
+#include "core/rules/quorum.hpp"
 #include "sim/oracles/oracles.hpp"
 #include "sim/world/world.hpp"
 
@@ -31,6 +32,39 @@ void Oracles::all_writes_promised(Ordinal survivor) {
         report("S33", "a take-over says that nothing is lost, but " + name(o) + " lacks write " +
                           std::to_string(write - lacked.begin()));
     no_loss_promised(survivor);
+}
+
+// An order that no person has approved counts as approved only after a won tie, and then S33 holds.
+void Oracles::check_take_over(std::uint8_t agent, const WriteRecord& write) {
+    const auto& order = write.record.rebuild;
+    const auto& before = world_.store.record;
+    if (!order || write.record.given_up.empty() || write.record.is_from_copy || !before ||
+        before->rebuild || world_.store.desired.size() == 1 ||
+        std::ranges::contains(approved_,
+                              Approval{write.record.epoch, order->survivor, order->position}))
+        return;
+    if (!world_.bucket.has_won_in(write.record.epoch, order->survivor) || order->bump != LogIndex{})
+        return report("S35", name(agent) + " orders a rebuild that no won tie allows");
+    ordered_by_tie_ = {write.record.epoch, order->survivor, order->position};
+    approved_.push_back(*ordered_by_tie_);
+}
+
+// S35: once the winner rebuilds, the members that still run are no quorum of the former cluster.
+void Oracles::check_rebuild_of_half(std::uint8_t o) {
+    const auto& record = world_.agents[o]->state().facts.record;
+    if (!record || !record->rebuild ||
+        ordered_by_tie_ != Approval{record->epoch, Ordinal{o}, record->rebuild->position})
+        return;
+    ++findings_.counts.take_overs;
+    all_writes_promised(Ordinal{o});
+    const auto runs = [&](std::uint8_t voter) {
+        const EtcdData* data = world_.cluster.data(voter);
+        return data != nullptr && data->cluster == record->cluster_id &&
+               world_.cluster.process(voter).life != Life::down;
+    };
+    if (static_cast<std::size_t>(std::ranges::count_if(last_voters_, runs)) >=
+        quorum(last_voters_.size()))
+        report("S35", name(o) + " is rebuilt while a quorum of the former cluster runs");
 }
 
 // S34, for a voter whose agent has not reported since its member fell silent.

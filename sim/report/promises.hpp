@@ -46,6 +46,7 @@ inline constexpr Promise promises[] = {
     {"S32",  "the member of a replica in maintenance is not removed, and its data is not moved", "a member that is replaced while its disk is being changed"},
     {"S33",  "after a take-over whose plan says that nothing is lost, every acknowledged write is there", "watches that resume over writes that are gone"},
     {"S34",  "no agent removes a voter that is only away if that raises the cost of losing a site, except to repair a replica that has lost its data", "two equal sites that become unequal while their link is cut"},
+    {"S35",  "with a tie-breaker, at most one half takes writes again by itself, and only after it has won the tie", "two machines that both take writes while their link is cut"},
     {"L1",   "once the faults are over, the cluster becomes as desired, stays so and survives one more failure, and every operation ends without its command", "a cluster that stays half repaired"},
     {"L3",   "the leader is removed only when no other member can lead", "elections that a repair could have avoided"},
     {"L4",   "an alarm, a changed volume or a stuck learner is noticed within two checks", "damage that spreads before anything is done"},

@@ -380,6 +380,13 @@ std::string break_one_more_thing(World& world) {
     return has_healed ? "" : "not healed after " + fault + ": " + world.why_not_steady();
 }
 
+static bool was_rebuilt_without_an_order(const World& world) {
+    const auto& record = world.store.record;
+    return record && !record->rebuild && std::ranges::any_of(world.volumes, [&](const Volume& one) {
+               return one.identity && record->epoch < one.identity->epoch;
+           });
+}
+
 std::string follow_next_steps(World& world) {
     constexpr int enough = 8;
     std::string done;
@@ -397,7 +404,10 @@ std::string follow_next_steps(World& world) {
     Oracles& oracles = world.oracles;
     if (!parked || oracles.excused(Excuse::quorum_lost, "L7", !oracles.recoverable()) ||
         oracles.excused(Excuse::two_clusters, "L7", oracles.founded_unaware()) ||
-        oracles.excused(Excuse::two_histories, "L7", oracles.went_back_unaware()))
+        oracles.excused(Excuse::two_histories, "L7", oracles.went_back_unaware()) ||
+        oracles.excused(Excuse::cancelled_rebuild, "L7",
+                        world.config.has_tiebreak && done.contains("volumes back") &&
+                            was_rebuilt_without_an_order(world)))
         return {};
     return (done.empty() ? "none is available" : done + " left the cluster parked") + ": " +
            *parked;

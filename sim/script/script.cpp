@@ -12,6 +12,7 @@
 //   begin restore                       the cluster begins with a restore instead of being founded
 //   place servers                       no host keeps the record (sim/world/servers.hpp)
 //   sites 2 · leader-site a             replicas take turns in the sites a, b and c
+//   tiebreak                            on servers: a bucket decides which half goes on
 //   begin adoption                      on servers: etcd runs without agents (sim/world/owner.hpp)
 //   replicas N parallel|ordered         the last line of the setting: the world begins
 //   tape                                a drawn or reduced life (sim/tape): what does not apply is
@@ -46,6 +47,7 @@
 //   expect repair N|none                a repair of this replica waits for an approval
 //   expect maintenance N|none           the record has it
 //   expect stopped N · expect running N the agent of this replica
+//   expect etcd-stopped N
 //   expect agreed A.B                   the members agreed on this cluster version
 //   expect disarmed                     no CORRUPT alarm stands, and no agent doubts the content
 //   expect room                         the same for NOSPACE
@@ -158,6 +160,8 @@ class Runner {
             config_.place = PlaceKind::servers;
         } else if (what == "sites" && number(value)) {
             config_.sites = static_cast<std::uint32_t>(*number(value));
+        } else if (what == "tiebreak") {
+            config_.has_tiebreak = true;
         } else if (what == "leader-site") {
             config_.leader_site = value;
         } else if (what == "grace" && parse_span(value)) {
@@ -436,6 +440,8 @@ class Runner {
         if (what == "whole-plan") return whole_plan(value == "yes");
         if (what == "loss-in-backup") return loss_in_backup();
         if (what == "nothing") return nothing_set_aside();
+        if (what == "etcd-stopped" && replica(words, 2))
+            return world_->cluster.process(*replica(words, 2)).life == Life::down ? "" : "it runs";
         if (what == "no") return world_->cluster.able_leader() ? "a member leads" : "";
         if (what == "writes") return writes();
         const auto n = number(value);

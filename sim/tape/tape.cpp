@@ -433,6 +433,59 @@ static void draw_sites(const TapeOptions& options, Tape& tape, Span begin) {
              .lasts = {}});
 }
 
+// Halves are lost or cut off, some for about as long as a take-over needs, and the bucket fails
+// too.
+static void draw_ties(const TapeOptions& options, Tape& tape, Span begin) {
+    Draws draws(options.seed + (1ULL << 51));
+    if (options.replicas == 0) tape.replicas = draws.chance(50) ? 2 : 4;
+    tape.has_tiebreak = true;
+    tape.sites = draws.chance(50) ? 2 : 0;
+    const auto some_replica = [&] { return static_cast<std::uint8_t>(draws.below(tape.replicas)); };
+    const auto add = [&](Episode episode) {
+        if (episode.at < tape.faults_end) tape.episodes.push_back(episode);
+    };
+    for (Span at = draws.between(begin, begin * 4); at < tape.faults_end;) {
+        const Span lasts = draws.chance(50) ? draws.between(seconds(3), seconds(14))
+                                            : draws.between(seconds(14), seconds(50));
+        const std::uint64_t half = draws.below(2);
+        const std::uint64_t way = draws.below(4);
+        Episode cut{
+            .fault = way == 0 ? Fault::partition : Fault::staggered, .at = at, .lasts = lasts};
+        for (std::uint8_t o = 0; o < tape.replicas; ++o) {
+            (o % 2 == half ? cut.left : cut.right) |= static_cast<std::uint16_t>(1U << o);
+            if (o % 2 != half) continue;
+            if (way == 2) add({.fault = Fault::hold, .one = o, .at = at, .lasts = lasts});
+            for (std::uint8_t other = half == 0 ? 1 : 0; way == 3 && other < tape.replicas;
+                 other += 2)
+                add({.fault = Fault::one_way, .one = o, .other = other, .at = at, .lasts = lasts});
+        }
+        if (way < 2) add(cut);
+        const auto during = [&] { return at + draws.between(Span{}, seconds(12)); };
+        if (draws.chance(20))
+            add({.fault = Fault::bucket_away,
+                 .one = some_replica(),
+                 .at = at,
+                 .lasts = draws.between(seconds(5), seconds(40))});
+        if (draws.chance(20))
+            add({.fault = Fault::slow_bucket,
+                 .number = 1 + static_cast<std::uint32_t>(draws.below(15)),
+                 .at = at,
+                 .lasts = lasts});
+        if (draws.chance(15))
+            add({.fault = Fault::lose_answers, .number = 30, .at = at, .lasts = lasts});
+        for (const Fault fault :
+             {Fault::pause_agent, Fault::crash_agent, Fault::kill_etcd, Fault::hold})
+            if (draws.chance(8))
+                add({.fault = fault,
+                     .one = some_replica(),
+                     .at = during(),
+                     .lasts = sim::lasts(fault) ? draws.between(seconds(2), seconds(40)) : Span{}});
+        at = at + lasts +
+             (draws.chance(40) ? draws.between(milliseconds(200), seconds(8))
+                               : draws.between(seconds(8), seconds(60)));
+    }
+}
+
 Tape draw_tape(const TapeOptions& options) {
     static constexpr std::uint32_t sizes[] = {3, 1, 3, 5, 3, 2, 3, 4, 7};
     Draws draws(options.seed + (1ULL << 63));
@@ -465,6 +518,7 @@ Tape draw_tape(const TapeOptions& options) {
         tape.idle_after = moments[draws.below(std::size(moments))];
     }
     if (options.has_sites) draw_sites(options, tape, faults_begin);
+    if (options.has_tiebreak) draw_ties(options, tape, faults_begin);
     Writer(options, tape).write(faults_begin, tape.faults_end);
     return tape;
 }
@@ -488,6 +542,7 @@ Config config_of(const Tape& tape) {
     config.idle_after = tape.idle_after;
     config.sites = tape.sites;
     config.leader_site = tape.leader_site;
+    config.has_tiebreak = tape.has_tiebreak;
     config.pod_grace = tape.pod_grace.value_or(config.pod_grace);
     // As many as the jump of a rebuild covers, if its survivor misses every write of this life.
     const std::int64_t writes_most = 2 * (tape.faults_end + minutes(1)).us / seconds(1).us;
@@ -506,6 +561,7 @@ std::string text_of(const Tape& tape, const std::string& claim) {
          << (tape.asks_first ? "\nrepairs ask" : "")
          << (tape.sites != 0 ? "\nsites " + std::to_string(tape.sites) : "")
          << (tape.leader_site.empty() ? "" : "\nleader-site " + tape.leader_site)
+         << (tape.has_tiebreak ? "\ntiebreak" : "")
          << (tape.addresses_change ? "\naddresses change" : "")
          << (tape.idle_after ? "\nidle-after " + text_of(*tape.idle_after) : "")
          << (tape.pod_grace ? "\ngrace " + text_of(*tape.pod_grace) : "") << "\nreplicas "
@@ -553,6 +609,8 @@ class Reader {
             tape_.asks_first = value == "ask";
         else if (words[0] == "sites")
             tape_.sites = static_cast<std::uint32_t>(std::strtoul(value.c_str(), nullptr, 10));
+        else if (words[0] == "tiebreak")
+            tape_.has_tiebreak = true;
         else if (words[0] == "leader-site")
             tape_.leader_site = value;
         else if (words[0] == "addresses" && value == "change")

@@ -28,6 +28,7 @@ struct Tape {
     bool asks_first = false;  // Policy::asks_first, and Config::is_attended
     std::uint32_t sites = 0;  // Config::sites
     std::string leader_site;
+    bool has_tiebreak = false;
     bool addresses_change =
         false;  // with each start, which etcd may take badly (Cluster::connected)
     std::optional<Span> idle_after;  // Config::idle_after
@@ -50,7 +51,8 @@ struct TapeOptions {
     bool adopts = false;
     bool is_in_vcluster = false;  // pods are Parallel, and have 15 s to end
     bool asks_first = false;
-    bool has_sites = false;  // and a site is cut off or lost
+    bool has_sites = false;     // and a site is cut off or lost
+    bool has_tiebreak = false;  // and halves are cut off or lost; only on servers
 };
 Tape draw_tape(const TapeOptions& options);
 

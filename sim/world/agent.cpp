@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/facts/acknowledged.hpp"
 #include "core/facts/growth.hpp"
 #include "core/rules/former_data.hpp"
 #include "core/rules/readiness.hpp"
@@ -61,6 +62,7 @@ Settings Agent::settings() const {
     settings.feature_level = installed_build_;
     settings.site = world_.config.site_of(self_);
     settings.leader_site = world_.config.leader_site;
+    if (world_.config.has_tiebreak) settings.tiebreak = simulated_tiebreak;
     if (flaw_ == GenerationFlaw::unreadable) settings.generation_failure = "its file is damaged";
     if (world_.config.begins_with_data) settings.begins_with = "restore of the first snapshot";
     return settings;
@@ -386,6 +388,7 @@ void Agent::probe() {
     look_at_former_data();
     scrub();
     time_syncs();
+    bool list_has_changed = false;
     bool all_serve = true;  // a learner does not serve, and is probed as often [Prober::tick]
     for (const Ordinal ordinal : probed_) {
         const auto o = static_cast<std::uint8_t>(ordinal.value);
@@ -420,8 +423,13 @@ void Agent::probe() {
         if (list && posted_list_ != list) {
             posted_list_ = list;
             post(MembersSeen{std::move(*list)});
+            list_has_changed = true;
         }
     }
+    // The core must see that all voters have applied the change [adapters/agent/agent.cpp tick].
+    if (list_has_changed && may_be_taken_over(state().facts.settings))
+        for (PostedStatus& posted : posted_)
+            posted.status.reset();
     Happening next;
     next.kind = Kind::probe;
     next.target = self_;

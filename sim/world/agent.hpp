@@ -184,6 +184,7 @@ class Agent final : private PartOfWorld,
                 CommandResult result = Nothing{});
     void answer_after(const Waiting& waiting, Span takes);
     void await_in_vain(std::uint32_t slot);
+    Span way_to_bucket();
     bool ask_other_agents(std::uint32_t slot);
     void lease_granted(const Waiting& waiting, Fence fence);
     bool medium_fails();

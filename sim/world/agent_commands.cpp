@@ -44,7 +44,8 @@ bool ends_in_etcd(const CommandBody& body) {
            std::holds_alternative<DisarmNospace>(body);
 }
 bool ends_elsewhere(const CommandBody& body) {
-    return ends_in_the_store(body) || ends_in_etcd(body);
+    return ends_in_the_store(body) || ends_in_etcd(body) ||
+           std::holds_alternative<BreakTie>(body) || std::holds_alternative<GiveUpHalf>(body);
 }
 bool goes_through(const CommandBody& body, Ordinal via) {
     return std::visit(
@@ -115,6 +116,7 @@ void Agent::start_command(const Command& command) {
     if (std::holds_alternative<RebuildEtcd>(command.body) ||
         std::holds_alternative<PrepareData>(command.body))
         delay = seconds(2);
+    if (std::holds_alternative<BreakTie>(command.body)) delay = delay + way_to_bucket();
     // An examination reads the whole log and the db.
     if (std::holds_alternative<ExamineDisk>(command.body))
         delay = delay + world_.cluster.medium(self_).slow * 16;
@@ -127,6 +129,12 @@ void Agent::start_command(const Command& command) {
     }
     waiting.command = command;
     world_.kernel.schedule(delay, next);
+}
+
+Span Agent::way_to_bucket() {
+    if (world_.bucket.slow == Span{}) return {};
+    world_.faults.felt(Fault::slow_bucket);
+    return world_.kernel.streams.between(self_, Purpose::command_delay, Span{}, world_.bucket.slow);
 }
 
 bool Agent::lose(std::uint64_t number, LostOn way) {
@@ -200,6 +208,8 @@ bool Agent::ask_other_agents(std::uint32_t slot) {
         change = *acquire;
     else if (const auto* release = std::get_if<ReleaseLease>(&command.body))
         change = *release;
+    else if (const auto* give_up = std::get_if<GiveUpHalf>(&command.body))
+        change = *give_up;
     else
         return false;
     waiting_[slot].free = false;
@@ -546,6 +556,16 @@ struct Agent::Execute {
         world.cluster.enable_downgrade(to);
         refuse(Refusal::precondition, "the leader has yet to lower the cluster version");
     }
+    void operator()(const BreakTie& body) const {
+        if (world.bucket.is_away_for[agent.self_]) {
+            world.faults.felt(Fault::bucket_away);
+            return agent.answer_after(waiting, hours(1));
+        }
+        Waiting broken = waiting;
+        broken.result = world.bucket.break_tie(body);
+        agent.answer_after(broken, milliseconds(20) + agent.way_to_bucket());
+    }
+    void operator()(const GiveUpHalf&) const { refuse(Refusal::not_possible, "there is a host"); }
     void operator()(const ProbeReplicas&) const {}
     void operator()(const AskPeers&) const {}
     void operator()(const RunBackup&) const {}

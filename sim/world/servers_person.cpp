@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/consensus/give_up.hpp"
 #include "core/consensus/lock_out.hpp"
 #include "core/consensus/roster.hpp"
 #include "sim/world/servers.hpp"
@@ -26,6 +27,8 @@ void Servers::found() {
     const consensus::ServerId server{++last_id_};
     admit({"1", server, {}, {key_of(server)}}, first.accepted->state);
     first.accepted->state.desired = world_.store.desired;
+    if (world_.config.has_tiebreak)
+        first.accepted->state.files = {{std::string(consensus::tiebreak_file), simulated_tiebreak}};
     newest_ = *first.accepted;
     hand_out_names(newest_);
     world_.volumes[0].acceptor = std::move(first);
@@ -130,6 +133,8 @@ void Servers::tend() {
 // A person takes over on a server that has its data, and first lets an operation end.
 bool Servers::begin_take_over(std::uint8_t o) {
     const auto& record = newest_.state.record;
+    // The oracles would follow the person's side, although the other half may win the tie.
+    if (world_.config.has_tiebreak) return false;
     if (!is_acceptor(o) || newest_.acceptors.size() < 2 || !world_.cluster.serves(o) ||
         world_.oracles.has_lost(o) || world_.owner.has_members() || !record || record->rebuild ||
         (record->operation && !has_ended(*record->operation)))

@@ -18,6 +18,7 @@
 #include "sim/world/api.hpp"
 #include "sim/world/attendant.hpp"
 #include "sim/world/backups.hpp"
+#include "sim/world/bucket.hpp"
 #include "sim/world/cluster.hpp"
 #include "sim/world/disk.hpp"
 #include "sim/world/generations.hpp"
@@ -60,8 +61,9 @@ struct Config {
     bool is_attended = false;  // a person approves repairs without being asked (Attendant::tick)
     Span stop_wait = {};       // StopRequested::waits_at_most
     OwnerHabit owner_habit = OwnerHabit::waits;
-    std::uint32_t sites = 0;  // replicas take turns in so many sites, named a, b and c; 0: none
-    std::string leader_site;  // Settings::leader_site
+    std::uint32_t sites = 0;    // replicas take turns in so many sites, named a, b and c; 0: none
+    std::string leader_site;    // Settings::leader_site
+    bool has_tiebreak = false;  // only on servers
     Onlooker* onlooker = nullptr;  // must outlive the world
     std::vector<Released>* released_into = nullptr;
     // For tests of the oracles: another core, and an engine that does not store its journal.
@@ -230,6 +232,7 @@ class World final : private EtcdWatcher {
     Span election_timeout = seconds(1);  // that the place keeps
     Names names;
     Backups backups;
+    Bucket bucket;
     std::uint32_t lost_answers_percent = 0;
     std::uint32_t conflicts_percent = 0;
     std::array<Span, Network::size> watch_lag{};

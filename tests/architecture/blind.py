@@ -19,6 +19,7 @@ PORTS = {
     "api": "the API server that it is connected to",
     "api_admits": "what that one says to a request",
     "backups": "the store of the backup",
+    "bucket": "the bucket of the tie-breaker",
     "config": "its settings",
     "has_host": "the place in which it runs",
     "no_set": "whether the store has a StatefulSet",

@@ -29,13 +29,16 @@ Result<sim::RunOptions> options_of(const LifeArguments& asked) {
     sim::RunOptions options;
     options.seed = asked.seed;
     options.replicas = asked.replicas;
-    if (asked.servers) options.place = sim::PlaceKind::servers;
+    if (asked.servers || asked.has_tiebreak) options.place = sim::PlaceKind::servers;
     options.adopts = asked.adopts;
     options.grows = asked.grows;
     options.idles = asked.idles;
     options.is_in_vcluster = asked.is_in_vcluster;
     options.asks_first = asked.asks_first;
     options.has_sites = asked.has_sites;
+    options.has_tiebreak = asked.has_tiebreak;
+    if (asked.has_tiebreak && (asked.has_sites || asked.adopts || asked.is_in_vcluster))
+        return bad_input("--tiebreak: does not go with --sites, --adopting or --vcluster");
     if (asked.is_in_vcluster && (asked.servers || asked.adopts))
         return bad_input("--vcluster: does not go with --servers or --adopting");
     if (asked.until.is_given()) options.until = asked.until;
@@ -85,6 +88,7 @@ void LifeArguments::add_options(const Verb& verb) {
     verb.add_flag("--vcluster", is_in_vcluster, "pods have 15 s to end, as in vCluster");
     verb.add_flag("--asking", asks_first, "repairs wait for approvals, and there are maintenances");
     verb.add_flag("--sites", has_sites, "replicas are in two or three sites, of which one is lost");
+    verb.add_flag("--tiebreak", has_tiebreak, "two equal halves of servers have a tie-breaker");
 }
 
 unsigned processors() { return std::max(1U, std::thread::hardware_concurrency()); }

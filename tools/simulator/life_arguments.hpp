@@ -25,6 +25,7 @@ struct LifeArguments {
     bool is_in_vcluster = false;
     bool asks_first = false;
     bool has_sites = false;
+    bool has_tiebreak = false;
 
     // All but the seed and the tape.
     void add_options(const Verb& verb);

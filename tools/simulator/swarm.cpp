@@ -119,6 +119,9 @@ std::string text_of(const SwarmReport& report) {
         text += "  " + std::to_string(count) + "  " + counter.name;
         text += count == 0 ? "  <- never exercised, so this check proves nothing\n" : "\n";
     }
+    if (report.counts.take_overs > 0)
+        text +=
+            "  " + std::to_string(report.counts.take_overs) + "  S35 take-overs after a won tie\n";
     return text + "  " + std::to_string(report.coverage.cells()) + "  distinct cases covered\n";
 }
 

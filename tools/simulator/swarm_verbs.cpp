@@ -130,7 +130,7 @@ std::vector<std::string> swarm_words(const SwarmArguments& asked) {
          {std::pair("--servers", asked.servers), std::pair("--adopting", asked.adopts),
           std::pair("--growing", asked.grows), std::pair("--idle", asked.idles),
           std::pair("--vcluster", asked.is_in_vcluster), std::pair("--asking", asked.asks_first),
-          std::pair("--sites", asked.has_sites)})
+          std::pair("--sites", asked.has_sites), std::pair("--tiebreak", asked.has_tiebreak)})
         if (is_set) words.emplace_back(flag);
     return words;
 }

@@ -2,6 +2,7 @@
 // them under whole clusters; here the orders of messages are far more hostile, and acceptors change
 // often.
 #include "core/consensus/participant.hpp"
+#include "core/consensus/give_up.hpp"
 
 #include <gtest/gtest.h>
 
@@ -308,6 +309,50 @@ TEST_F(ThreeAcceptors, FollowAGiveUpThoughTheLostOnesHaveWrittenMore) {
     const auto taken_over = group.at(0).state()->record;
     cut_off(0);
     EXPECT_EQ(group.at(1).state()->record, taken_over);
+}
+
+// Replicas 0 and 1 are one half, and replicas 2 and 3 the other.
+struct TwoHalves : ThreeAcceptors {
+    void SetUp() override {
+        group.run_for(seconds(3));
+        group.ask(0, group.next_record(0, 0b1111));
+        group.ask(0, WriteFiles{.expected = {}, .files = {{std::string(tiebreak_file), "bucket"}}});
+        group.run_for(seconds(10));
+        ASSERT_EQ(group.chosen.back().acceptors.size(), 4U);
+    }
+    GiveUpHalf with_tie_of_record() const {
+        const ClusterRecord& record = *group.at(0).state()->record;
+        return {
+            {Ordinal{2}, Ordinal{3}}, record.revision, {"bucket", record.epoch, record.revision}};
+    }
+};
+
+TEST_F(TwoHalves, LetTheWinnerOfTheTieWriteAlone) {
+    cut_off(0b1100);
+    ASSERT_TRUE(is_done(group.ask(0, with_tie_of_record())));
+    EXPECT_FALSE(group.at(0).state()->record->is_from_copy);
+    EXPECT_TRUE(is_done(group.ask(1, group.next_record(1, 0b11))));
+}
+
+TEST_F(TwoHalves, RefuseATieOfAnEarlierRecord) {
+    const GiveUpHalf earlier = with_tie_of_record();
+    ASSERT_TRUE(is_done(group.ask(0, group.next_record(0, 0b1111))));
+    cut_off(0b1100);
+    EXPECT_EQ(refusal(group.ask(0, earlier)), Refusal::conflict);
+}
+
+TEST_F(TwoHalves, RefuseATieOfAnotherTiebreaker) {
+    GiveUpHalf other = with_tie_of_record();
+    other.last.tiebreak = "former";
+    cut_off(0b1100);
+    EXPECT_EQ(refusal(group.ask(0, other)), Refusal::conflict);
+}
+
+TEST_F(TwoHalves, GiveNoOtherNumberOfServersUp) {
+    GiveUpHalf three = with_tie_of_record();
+    three.lost.insert(three.lost.begin(), Ordinal{1});
+    cut_off(0b1110);
+    EXPECT_EQ(refusal(group.ask(0, three)), Refusal::precondition);
 }
 
 TEST(Participant, WaitsForTheOthersThatItRemembersAfterItsVolumeWentBack) {
