@@ -267,7 +267,8 @@ Result<void> examine_running(const Paths& paths, DiskReport& report) {
     auto segments = QUORATE_TRY(wal_segments(paths.wal));
     report.shape = shape_at_sight(paths, !segments.empty(), report.snapshot_index);
     report.fault.clear();
-    report.stores.reset();  // read at two moments, they may differ without a fault
+    // The membership stores stay, because a take-over needs the voters of the v2 store. Only a
+    // start judges a difference between the stores, and the volume is examined again before that.
     return {};
 }
 
