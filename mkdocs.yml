@@ -30,6 +30,7 @@ nav:
       - docs/any-etcd.md
       - docs/sizing.md
       - docs/sites.md
+      - docs/servers/two-machines.md
   - Install:
       - On servers:
           - docs/servers/run.md
@@ -114,6 +115,7 @@ nav:
       - docs/how-it-works/etcd-process.md
       - docs/how-it-works/waits.md
       - docs/how-it-works/space.md
+      - docs/how-it-works/tiebreak.md
       - docs/how-it-works/backup.md
       - docs/how-it-works/timelines.md
       - docs/how-it-works/agents.md

@@ -21,6 +21,7 @@
 #include "adapters/agent/reporter.hpp"
 #include "adapters/agent/stop_request.hpp"
 #include "adapters/agent/store_feed.hpp"
+#include "adapters/agent/tiebreaker.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/loop.hpp"
 #include "adapters/base/memory.hpp"
@@ -32,6 +33,7 @@
 #include "adapters/machine/file_lock.hpp"
 #include "adapters/process/open_files.hpp"
 #include "adapters/status/second_store.hpp"
+#include "core/facts/acknowledged.hpp"
 #include "core/facts/doubts.hpp"
 #include "core/facts/evidence.hpp"
 #include "core/facts/history.hpp"
@@ -55,6 +57,8 @@ std::string journal_owner(const AgentConfig& config) {
 constexpr std::size_t probe_threads = 4;
 constexpr std::size_t command_threads = 3;
 constexpr std::uint64_t ticks_per_release = 10;  // of free memory
+// A second for the other voters to apply a change of the members, and one in reserve.
+constexpr int probes_after_new_members = 2;
 
 EtcdKeys etcd_keys_of(const AgentConfig& config) {
     if (config.adopted) return config.adopted->keys();
@@ -145,6 +149,7 @@ class Agent {
             local_backup_.emplace(loop_, config_, quota_of(settings_), logger());
             if (config_.second_backup) second_.emplace(loop_, *config_.second_backup, logger());
         }
+        if (config_.tiebreak) tiebreaker_.emplace(loop_, config_, poster());
         // An etcd that does not share its port could not start beside the proxy.
         if (config_.network.loopback_proxy && config_.etcd_version >= Version{3, 5, 0} &&
             !options_in(config_.extra_arguments).contains("socket-reuse-port"))
@@ -177,6 +182,7 @@ class Agent {
         backup_.reset();
         second_.reset();
         local_backup_.reset();
+        tiebreaker_.reset();
         outbox_.abandon_etcd();
         return ended_;
     }
@@ -241,6 +247,9 @@ class Agent {
                 [this] {
                     follow_replacement();
                     return proxy_ && proxy_->shares_port_with_next_etcd();
+                },
+                [this](CommandId id, const BreakTie& command, Span within) {
+                    tiebreaker_->break_tie(id, command, within);
                 }};
     }
 
@@ -258,6 +267,9 @@ class Agent {
             // An agent that wrote to the record runs. No cluster is founded before it has reported.
             peers_.ask_again();
         }
+        if (std::holds_alternative<MembersSeen>(observation) ||
+            std::holds_alternative<TiebreakSet>(observation))
+            probes_to_repeat_ = probes_after_new_members;
         health_.preview(inbox_.state(), observation);
         inbox_.post(std::move(observation));
     }
@@ -303,6 +315,20 @@ class Agent {
             post(LeaderSiteSet{live->leader_site});
     }
 
+    // A take-over needs to have seen that all voters have applied the last change of the members
+    // (core/facts/acknowledged.hpp). An index that only grows is posted only at the heartbeat.
+    void repeat_probes() {
+        if (probes_to_repeat_ == 0) return;
+        --probes_to_repeat_;
+        if (may_be_taken_over(inbox_.state().facts.settings)) probing_.prober.ask_anew();
+    }
+
+    std::optional<TiebreakReport> tiebreak_report() const {
+        auto report = tiebreaker_ ? tiebreaker_->report(inbox_.state()) : std::nullopt;
+        if (report && probes_to_repeat_ > 0) report->is_prepared = false;
+        return report;
+    }
+
     void tick() {
         tick_timer_.set(seconds(1), [this] {
             if (backup_) {
@@ -317,6 +343,8 @@ class Agent {
             }
             outbox_.exit_for_other_release();
             post_live_settings();
+            repeat_probes();
+            if (tiebreaker_) tiebreaker_->tick(inbox_.state());
             health_.tick(inbox_.state(), outbox_.etcd_pid());
             health_.post_sync_time();
             probing_.prober.syncs_take(health_.sync_time_so_far());
@@ -359,7 +387,8 @@ class Agent {
                 .backup = std::move(backup),
                 .problems = std::move(problems),
                 .sync_time = health_.sync_time(),
-                .build = config_.release};
+                .build = config_.release,
+                .tiebreak = tiebreak_report()};
     }
 
     // Only a surplus replica gives up its clients, whatever another agent asks.
@@ -447,6 +476,8 @@ class Agent {
     std::optional<LocalBackup> local_backup_;  // whenever there is `backup_`
     std::optional<SecondBackup> second_;
     std::optional<LoopbackProxy> proxy_;
+    std::optional<Tiebreaker> tiebreaker_;
+    int probes_to_repeat_ = 0;
     std::uint64_t ticks_ = 0;
     bool leaves_ = false;
     AgentResult ended_;

@@ -9,7 +9,7 @@ adapters_agent = static_library('adapters_agent',
   'stop_request.cpp', 'local_backup.cpp',
   'etcd_stop.cpp', 'control_plane.cpp', 'inbox.cpp', 'health/replica_health.cpp', 'reporter.cpp',
   'health/backup_reader.cpp', 'health/check_runner.cpp', 'health/claim_checks.cpp', 'health/start_checks.cpp',
-  'health/scrub.cpp', 'etcd_metrics.cpp', 'problem_ends.cpp', 'failover.cpp',
+  'health/scrub.cpp', 'etcd_metrics.cpp', 'problem_ends.cpp', 'failover.cpp', 'tiebreaker.cpp',
   include_directories: root,
   link_with: [adapters_loopback_proxy, core_engine, core_process, core_wire, adapters_journal, adapters_log, adapters_questions, adapters_status, replay_lib],
   dependencies: [light, boost, json, threads], override_options: together)

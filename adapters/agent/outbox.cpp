@@ -388,6 +388,15 @@ struct Outbox::Execute {
             });
         });
     }
+    // The core gives these two only to an agent that has a tie-breaker.
+    void operator()(const BreakTie& body) const {
+        box.hooks_.break_tie(command.id, body, deadline);
+    }
+    void operator()(const GiveUpHalf& body) const {
+        box.on_worker(command, [&spec = *box.config_.tiebreak, body, d = deadline](CommandId id) {
+            return CommandEnded{id, spec.give_up(body, d), Nothing{}};
+        });
+    }
     void operator()(const ProbeReplicas& body) const { box.prober_.probe(body.replicas); }
     void operator()(const RunBackup& body) const { box.hooks_.run_backup(body.wanted); }
     void operator()(const AskPeers& body) const { box.hooks_.ask_peers(body.peers); }

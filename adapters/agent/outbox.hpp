@@ -44,6 +44,7 @@ class Outbox final : public OutboxPort {
         std::function<void(Backup::Question)> ask_backup;
         std::function<AskForHash(Ordinal)> agent_of;                    // on any thread
         std::function<bool()> etcd_shares_port = [] { return false; };  // asked at each start
+        std::function<void(CommandId, const BreakTie&, Span within)> break_tie = {};
     };
 
     Outbox(Loop& loop, const AgentConfig& config, const Settings& settings, RecordStore& store,

@@ -7,6 +7,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <variant>
 #include <vector>
 
 #include "adapters/base/result.hpp"
@@ -14,9 +15,12 @@
 #include "adapters/config/owners_etcd.hpp"
 #include "adapters/config/paths.hpp"
 #include "adapters/config/settings.hpp"
+#include "adapters/config/tiebreak_settings.hpp"
 #include "adapters/process/keeper.hpp"
 #include "core/model/operation.hpp"
+#include "core/model/outcome.hpp"
 #include "core/model/policy.hpp"
+#include "core/model/tiebreak.hpp"
 #include "core/rules/backoff.hpp"
 
 namespace quorate::agent {
@@ -82,6 +86,14 @@ struct GenerationSpec {
     std::function<std::pair<Span, Span>()> election_timeouts = {};
 };
 
+struct TiebreakSpec {
+    TiebreakFiles files;
+    std::filesystem::path program;         // has the verb `break-tie`
+    std::vector<std::string> environment;  // of that program, without the store's variables
+    // The command GiveUpHalf. Called on a worker thread.
+    std::function<std::variant<Done, Refused, Unknown>(const GiveUpHalf&, Span within)> give_up;
+};
+
 // The settings that a running agent reads again, so that a change of them restarts nothing.
 struct LiveSettings {
     bool asks_first = false;
@@ -103,9 +115,11 @@ struct AgentConfig {
     std::vector<std::string> extra_arguments;  // for etcd; already checked
     Policy policy;
     std::uint64_t journal_bytes_max = 64ULL << 20;
-    Span desired_wait = seconds(20);  // Choices::desired_wait
-    std::string site;                 // Settings::site
-    std::string leader_site;          // Settings::leader_site
+    Span desired_wait = seconds(20);       // Choices::desired_wait
+    std::string site;                      // Settings::site
+    std::string leader_site;               // Settings::leader_site
+    std::string tiebreak_id;               // Settings::tiebreak
+    std::optional<TiebreakSpec> tiebreak;  // absent: the place can have none
     // Called about once a second. nullopt: the settings cannot be read now.
     std::function<std::optional<LiveSettings>()> read_live_settings = [] { return std::nullopt; };
     GenerationSpec generation;

@@ -89,6 +89,7 @@ Settings settings_of(const AgentConfig& config) {
     settings.feature_level = feature_level_of_build;
     settings.site = config.site;
     settings.leader_site = config.leader_site;
+    settings.tiebreak = config.tiebreak_id;
     settings.generation = config.generation.id;
     settings.generation_failure = config.generation.failure;
     return settings;

@@ -281,6 +281,11 @@ Result<void> set(Choices& choices, std::string_view name, const std::string& val
             return with_field(choices, key, [&](auto& field) -> Result<void> {
                 return put(field, key, std::string(trimmed(value)));
             });
+    if (name == "tiebreak")
+        return refused(
+            "tiebreak: is only for servers, once both halves serve; then run quorate set "
+            "tiebreak=s3://bucket/prefix",
+            "tiebreak");
     std::vector<std::string> known;
     for (const Key& key : keys)
         known.emplace_back(key.name);

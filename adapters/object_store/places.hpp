@@ -19,6 +19,13 @@ Result<std::unique_ptr<ObjectStore>> open_in_pod(const std::string& url);
 // `url`: s3://bucket/prefix.
 Result<std::unique_ptr<ObjectStore>> open_s3(const std::string& url);
 
+// The parts of such a URL. Refused also: there are no credentials.
+struct S3Place {
+    std::string bucket;
+    std::string prefix;  // empty, or with a slash at its end
+};
+Result<S3Place> s3_place_of(const std::string& url);
+
 // `url`: oci://registry/repository. Each object is a tag.
 Result<std::unique_ptr<ObjectStore>> open_registry(const std::string& url);
 

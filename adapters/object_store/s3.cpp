@@ -153,7 +153,7 @@ std::optional<Cursor> read_page(const XmlElement& page, const std::string& prefi
 
 class S3 final : public ObjectStore {
   public:
-    S3(std::string bucket, std::string prefix) : bucket_(std::move(bucket), std::move(prefix)) {}
+    explicit S3(S3Place parts) : bucket_(std::move(parts.bucket), std::move(parts.prefix)) {}
 
     Result<std::vector<Object>> objects() override {
         std::vector<Object> all;
@@ -213,7 +213,7 @@ class S3 final : public ObjectStore {
 
 }  // namespace
 
-Result<std::unique_ptr<ObjectStore>> open_s3(const std::string& url) {
+Result<S3Place> s3_place_of(const std::string& url) {
     const std::string path = url.substr(std::string_view("s3://").size());
     const std::string bucket = path.substr(0, path.find('/'));
     std::string prefix = path.substr(std::min(bucket.size() + 1, path.size()));
@@ -227,7 +227,11 @@ Result<std::unique_ptr<ObjectStore>> open_s3(const std::string& url) {
     const auto variables = QUORATE_TRY(Variables::read());
     QUORATE_TRY(find_s3_access(variables));
     QUORATE_TRY(check_credentials_source(variables));
-    return std::make_unique<S3>(bucket, std::move(prefix));
+    return S3Place{bucket, std::move(prefix)};
+}
+
+Result<std::unique_ptr<ObjectStore>> open_s3(const std::string& url) {
+    return std::make_unique<S3>(QUORATE_TRY(s3_place_of(url)));
 }
 
 }  // namespace quorate::store

@@ -6,6 +6,7 @@
 
 #include "adapters/agent/certificates.hpp"
 #include "adapters/base/address.hpp"
+#include "adapters/base/own_program.hpp"
 #include "adapters/base/reserve.hpp"
 #include "adapters/etcd/client.hpp"
 #include "adapters/etcd/url.hpp"
@@ -20,6 +21,7 @@
 #include "adapters/server/peers/network.hpp"
 #include "adapters/server/peers/store.hpp"
 #include "adapters/server/server_checks.hpp"
+#include "adapters/server/setup/backup_setup.hpp"
 #include "adapters/server/setup/generations.hpp"
 #include "adapters/server/setup/starting_config.hpp"
 #include "adapters/server/shared_files.hpp"
@@ -158,6 +160,18 @@ Result<void> leave_former_ca(const machine::Layout& layout) {
     return {};
 }
 
+agent::TiebreakSpec tiebreak_spec_of(const machine::Layout& layout) {
+    return {
+        {layout.root()},
+        own_program(),
+        machine::environment_without_store_variables(),
+        [layout](const GiveUpHalf& change, Span within) -> std::variant<Done, Refused, Unknown> {
+            const auto reply = ask_change(layout, change, within);
+            if (reply) return reply->outcome;
+            return Unknown{text_of(reply.error())};
+        }};
+}
+
 }  // namespace
 
 std::vector<std::string> certificate_names(const machine::Layout& layout,
@@ -200,6 +214,8 @@ Result<std::unique_ptr<agent::Place>> ServerPlace::open(const machine::Layout& l
     config.network.server_keys = server_keys_of(layout);
     if (server.given_up_by.id.value != 0) config.given_up_by = server.given_up_by.replica;
     config.site = server.options.site;
+    config.tiebreak = tiebreak_spec_of(layout);
+    config.tiebreak_id = QUORATE_TRY(config.tiebreak->files.read()).id;
     if (server.options.is_adopted) QUORATE_TRY(use_adopted_addresses(layout, server, config));
     config.network.machine_is_away = [layout](Ordinal replica) {
         const auto view = ask_view(layout);

@@ -12,6 +12,7 @@
 #include "adapters/status/control_plane_report.hpp"
 #include "adapters/status/operation_report.hpp"
 #include "core/findings.hpp"
+#include "core/model/tiebreak.hpp"
 #include "core/parked.hpp"
 #include "core/rules/claims.hpp"
 #include "core/rules/repairs.hpp"
@@ -76,6 +77,16 @@ struct SetAsideReport {
     std::vector<DeletedFolder> deleted = {};
 };
 
+struct TiebreakReport {
+    std::string id = {};
+    std::string store = {};
+    // Of the last attempt to read the bucket; empty: it has worked. Absent: none has ended.
+    std::optional<std::string> trouble = {};
+    bool is_prepared = false;  // the agent has the evidence that a take-over needs
+    TieStage stage = TieStage::open;
+    std::string failure = {};  // TieFacts::failure
+};
+
 // What only a replica's own agent knows.
 struct AgentReport {
     std::int32_t pid = 0;
@@ -105,6 +116,7 @@ struct AgentReport {
     bool asks_first = false;          // it has repairs=ask
     std::vector<WaitingRepair> repairs = {};
     std::string leader_site = {};  // the setting
+    std::optional<TiebreakReport> tiebreak = {};
 };
 
 struct MemberReport {

@@ -8,6 +8,7 @@
 
 #include "adapters/base/wording.hpp"
 #include "adapters/status/repairs.hpp"
+#include "adapters/status/tiebreak.hpp"
 #include "core/explain.hpp"
 #include "core/rules/adoption.hpp"
 #include "core/rules/quorum.hpp"
@@ -452,6 +453,8 @@ ClusterStatus merge(const Known& known, const Answers& answers) {
     reconsider_rebuild(status.parked, status.problems);
     name_lost_majority(known, answers, status);
     add_blocked_writes(status.problems, status.members);
+    for (const Finding& problem : problems_of_tiebreak(status))
+        insert_by_topic(status.problems, problem);
     add_backup(status, answers);
     add_repairs(status, answers);
     name_backup(status);

@@ -4,14 +4,10 @@
 #include <format>
 #include <map>
 
+#include "adapters/status/tiebreak.hpp"
+
 namespace quorate::agent {
 namespace {
-
-// A member whose role is not known may vote.
-bool counts_as_voter(const MemberReport& member) {
-    return member.role == Role::voter ||
-           (member.role == Role::none && member.member_id != MemberId{});
-}
 
 const char* consequence_of(SiteLoss loss) {
     switch (loss) {
@@ -28,6 +24,11 @@ const char* consequence_of(SiteLoss loss) {
 }
 
 }  // namespace
+
+bool counts_as_voter(const MemberReport& member) {
+    return member.role == Role::voter ||
+           (member.role == Role::none && member.member_id != MemberId{});
+}
 
 std::vector<SiteReport> sites_of(const ClusterStatus& status) {
     std::vector<std::string> voters;
@@ -78,7 +79,10 @@ std::string render_sites(const ClusterStatus& status) {
         text += std::format("site {}: {} of {} {}{}", site.name, site.serving, site.voters,
                             site.serving == 1 ? "serves" : "serve", site.leads ? ", leads" : "");
         if (all_serve && unplaced.empty())
-            text += std::format(". If it is lost, {}", consequence_of(site.if_lost));
+            text += std::format(". If it is lost, {}",
+                                site.if_lost == SiteLoss::stop && either_half_may_fail(status)
+                                    ? "the other site takes over by itself"
+                                    : consequence_of(site.if_lost));
         text += "\n";
     }
     if (!unplaced.empty())

@@ -18,6 +18,9 @@ struct SiteReport {
     SiteLoss if_lost = SiteLoss::nothing;
 };
 
+// A member whose role is not known may vote.
+bool counts_as_voter(const MemberReport& member);
+
 // The sites that have a voter, by name.
 std::vector<SiteReport> sites_of(const ClusterStatus& status);
 

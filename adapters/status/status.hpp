@@ -35,6 +35,7 @@ struct StatusExtras {
     std::optional<std::uint32_t> size_reached = {};  // the desired size last reached in this epoch
     ReplicaEvidence evidence = {};
     std::string build = {};  // AgentReport::build
+    std::optional<TiebreakReport> tiebreak = {};
 };
 
 // nullopt: before its first event the agent knows nothing, not even its addresses.

@@ -203,6 +203,18 @@ struct JsonFields<SpaceForecast> {
 };
 
 template <>
+struct JsonFields<agent::TiebreakReport> {
+    static void of(auto& field, auto& x) {
+        field("id", x.id);
+        field("store", x.store);
+        field("trouble", x.trouble);
+        field("is_prepared", x.is_prepared);
+        field("stage", x.stage);
+        field("failure", x.failure);
+    }
+};
+
+template <>
 struct JsonFields<agent::AgentReport> {
     static void of(auto& field, auto& x) {
         field("agent_pid", x.pid);
@@ -230,6 +242,7 @@ struct JsonFields<agent::AgentReport> {
         field("asks_before_repairs", x.asks_first);
         field("waiting_repairs", x.repairs);
         field("leader_site", x.leader_site, may_be_missing);
+        field("tiebreak", x.tiebreak, may_be_missing);
     }
 };
 

@@ -58,6 +58,7 @@ Guide guide_to_quorate() {
             {"usage", "usage --prefix /registry/"},
             {"scale", "scale 5 --wait"},
             {"set", "set quota=8GiB"},
+            {"set", "set tiebreak=s3://bucket/pair"},
             {"upgrade", "upgrade --etcd 3.7 --plan"},
             {"maintenance begin", "maintenance begin --for 30m"},
             {"maintenance begin", "maintenance begin b --for 2h --wait 10m"},

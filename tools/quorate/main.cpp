@@ -59,6 +59,7 @@ void add_verbs(const quorate::cli::Verb& program) {
     add_run(program);
     add_control_plane(program);
     add_answer(program);
+    add_break_tie(program);
     add_delete_stuck_pods(program);
     add_version(program);
 }

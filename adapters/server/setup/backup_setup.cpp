@@ -75,12 +75,6 @@ Variables own_store_variables() {
     return own;
 }
 
-Variables all_variables_of(const BackupPlan& plan) {
-    Variables all = plan.settings.environment;
-    all.insert(plan.credentials.begin(), plan.credentials.end());
-    return all;
-}
-
 // What this process has wins over what is remembered; a variable that is empty is forgotten.
 void remember_own_variables(BackupPlan& plan, bool is_other_store) {
     const std::string& place = plan.settings.store;
@@ -467,6 +461,18 @@ std::vector<std::string> environment_without_store_variables() {
         const std::string name = assignment.substr(0, assignment.find('='));
         return is_store_variable(name) && !agent::is_cloud_variable(name);
     });
+    return all;
+}
+
+BackupPlan plan_of_access(const std::string& store, const Variables& remembered) {
+    BackupPlan plan{.settings = {.store = store}, .credentials = remembered};
+    remember_own_variables(plan, false);
+    return plan;
+}
+
+Variables all_variables_of(const BackupPlan& plan) {
+    Variables all = plan.settings.environment;
+    all.insert(plan.credentials.begin(), plan.credentials.end());
     return all;
 }
 

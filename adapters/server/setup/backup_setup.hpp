@@ -101,6 +101,11 @@ std::vector<std::string> environment_without_store_variables();
 // The environment of this process names a key, a profile or a role for stores.
 bool has_own_store_identity();
 
+// A plan that has only `store`, and the variables of this process that the store needs. They are
+// added to the `remembered` ones of the same store, as for a backup.
+BackupPlan plan_of_access(const std::string& store, const agent::Variables& remembered);
+agent::Variables all_variables_of(const BackupPlan& plan);
+
 // The variables with which the store of this plan is reached, for as long as the result exists.
 ScopedVariables with_variables_of(const BackupPlan& plan);
 

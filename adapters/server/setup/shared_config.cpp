@@ -17,6 +17,7 @@ namespace fs = std::filesystem;
 
 const Layout relative{""};
 constexpr auto second_slot = agent::BackupSlot::second;
+const agent::TiebreakFiles tiebreak_files{""};
 
 // These are no paths: the files of a CA are replaced together (adapters/pki/ca.hpp).
 constexpr std::pair<const char*, std::string pki::Ca::*> ca_parts[] = {
@@ -43,19 +44,28 @@ std::vector<fs::path> fixed_paths() {
                                 relative.adopted_members(),
                                 claim_path(),
                                 kubeadm::settings_file(relative),
-                                backup_settings_file(relative, second_slot)};
+                                backup_settings_file(relative, second_slot),
+                                tiebreak_files.id(),
+                                tiebreak_files.store()};
     for (const auto& [path, part] : plain_parts())
         paths.push_back(path);
     return paths;
 }
 
-bool is_credential_of(agent::BackupSlot slot, const fs::path& path) {
-    return path.parent_path() == backup_credentials_directory(relative, slot) &&
-           !path.filename().empty() && !path.filename().native().starts_with('.');
+std::vector<fs::path> credential_folders() {
+    return {backup_credentials_directory(relative),
+            backup_credentials_directory(relative, second_slot), tiebreak_files.variables()};
+}
+
+bool is_credential_in(const fs::path& folder, const fs::path& path) {
+    return path.parent_path() == folder && !path.filename().empty() &&
+           !path.filename().native().starts_with('.');
 }
 
 bool is_credential_path(const fs::path& path) {
-    return is_credential_of(agent::BackupSlot::first, path) || is_credential_of(second_slot, path);
+    return std::ranges::any_of(credential_folders(), [&](const fs::path& folder) {
+        return is_credential_in(folder, path);
+    });
 }
 
 // nullopt: this is not the path of a generation.
@@ -94,10 +104,9 @@ Result<SharedTexts> copies_in(const Layout& layout) {
     std::vector<fs::path> paths = fixed_paths();
     for (const std::string& id : QUORATE_TRY(names_in(layout.generations())))
         paths.push_back(relative.generations() / id / generation_file(relative, {}).filename());
-    for (const auto slot : {agent::BackupSlot::first, second_slot})
-        for (const std::string& name :
-             QUORATE_TRY(names_in(backup_credentials_directory(layout, slot))))
-            paths.push_back(backup_credentials_directory(relative, slot) / name);
+    for (const fs::path& folder : credential_folders())
+        for (const std::string& name : QUORATE_TRY(names_in(layout.root() / folder)))
+            paths.push_back(folder / name);
     SharedTexts texts;
     for (const fs::path& path : paths)
         if (auto text = QUORATE_TRY(read_file(layout.root() / path))) texts[path] = *text;
@@ -130,6 +139,12 @@ SharedTexts texts_of(const SharedConfig& config) {
         texts[backup_settings_file(relative, second_slot)] = settings_text(*config.second_backup);
     for (const auto& [name, value] : config.second_credentials)
         texts[backup_credentials_directory(relative, second_slot) / name] = value;
+    if (!config.tiebreak.id.empty()) {
+        texts[tiebreak_files.id()] = config.tiebreak.id;
+        texts[tiebreak_files.store()] = config.tiebreak.store;
+    }
+    for (const auto& [name, value] : config.tiebreak.variables)
+        texts[tiebreak_files.variables() / name] = value;
     for (const auto& [id, generation] : config.generations)
         texts[generation_file(relative, id)] = generation_text(generation);
     if (!config.adopted.empty())
@@ -153,7 +168,13 @@ Result<SharedConfig> config_in(const SharedTexts& texts) {
             config.backup = QUORATE_TRY(agent::parse_backup_settings(text, path));
         else if (path == backup_settings_file(relative, second_slot))
             config.second_backup = QUORATE_TRY(agent::parse_backup_settings(text, path));
-        else if (is_credential_of(second_slot, path))
+        else if (path == tiebreak_files.id())
+            config.tiebreak.id = text;
+        else if (path == tiebreak_files.store())
+            config.tiebreak.store = text;
+        else if (is_credential_in(tiebreak_files.variables(), path))
+            config.tiebreak.variables[path.filename()] = text;
+        else if (is_credential_in(backup_credentials_directory(relative, second_slot), path))
             config.second_credentials[path.filename()] = text;
         else if (is_credential_path(path))
             config.credentials[path.filename()] = text;
@@ -176,8 +197,8 @@ Result<SharedTexts> changed_texts(SharedTexts texts, const ConfigChange& change,
     QUORATE_TRY(change(config, record));
     for (const auto& [name, text] : texts_of(config)) {
         const auto was = before.extract(name);
-        // A credential may be JSON too, but it is replaced as a whole.
-        if (!was || is_credential_path(name))
+        // A credential may be JSON too, but it is replaced as a whole. So is an id of digits.
+        if (!was || is_credential_path(name) || name == tiebreak_files.id())
             texts[name] = text;
         else if (was.mapped() != text)
             texts[name] =

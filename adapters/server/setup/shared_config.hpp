@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "adapters/config/backup_settings.hpp"
+#include "adapters/config/tiebreak_settings.hpp"
 #include "adapters/kubeadm/shared_settings.hpp"
 #include "adapters/migration/state.hpp"
 #include "adapters/pki/ca.hpp"
@@ -39,6 +40,7 @@ struct SharedConfig {
     std::vector<ReplicaAddress> adopted;  // empty: the cluster is not an adopted one
     std::optional<migration::MigrationClaim> migration;
     std::optional<kubeadm::SharedSettings> kubeadm;
+    agent::TiebreakSettings tiebreak;
     bool operator==(const SharedConfig&) const = default;
 };
 

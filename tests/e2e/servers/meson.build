@@ -11,6 +11,7 @@ servers_tests = executable('servers',
   'clients_test.cpp',
   'holds_test.cpp',
   'sites_test.cpp',
+  'tiebreak_test.cpp',
   include_directories: root, override_options: together,
   cpp_args: '-DQUORATE_SHIFTED_CLOCK="' + shifted_clock.full_path() + '"',
   link_depends: shifted_clock,
@@ -47,7 +48,7 @@ endforeach
 # Each release of etcd resolves the names of its peers in its own way.
 foreach release : ['3.4', '3.5', '3.7']
   test('e2e-servers-on-' + release, servers_tests, suite: ['e2e', 'long'],
-    args: '--gtest_filter=*Addresses*:*Ipv6*:*Upgrade*:*Patroni*:*WithoutTls*',
+    args: '--gtest_filter=*Addresses*:*Ipv6*:*Upgrade*:*Patroni*:*WithoutTls*:Sites.*:Tiebreak.*',
     env: {'QUORATE_E2E_ETCD': release, 'QUORATE_BINARY': quorate.full_path()},
     depends: quorate, timeout: 5400)
 endforeach

@@ -149,7 +149,7 @@ Finding problem_of_old_copy(const servers::RememberedServers& others) {
 // The last problem is the one to deal with first.
 std::optional<Finding> problem_of_servers(const consensus::ServerView& view,
                                           const agent::MemberReports& members, const Doubts& doubts,
-                                          bool is_of_up, bool has_site = false) {
+                                          bool is_of_up, bool takes_over_by_plan = false) {
     const StepAction leave_alone = agent::verb_action({"server", "leave", "--alone"});
     if (!view.original_at.empty())
         return Finding{Topic::quorum,
@@ -208,7 +208,7 @@ std::optional<Finding> problem_of_servers(const consensus::ServerView& view,
                   : "bring them back, and let no firewall close Quorate's ports. After a change of "
                     "addresses, give the new address of one server to the others with --server. "
                     "Only if they are lost for good",
-         has_site
+         takes_over_by_plan
              ? agent::verb_action({"recover", "plan"})
              : agent::verb_action({"server", "give-up",
                                    servers::names_of_servers(*view.state, view.missing, " ")})}};
@@ -525,7 +525,7 @@ Result<ClusterStatus> ServerRemote::status() {
             : awaited
                 ? problem_of_old_copy(*awaited)
                 : problem_of_servers(*view, gone.empty() ? status.members : agent::MemberReports(),
-                                     doubts(), layout().is_of_up(), !local_.options.site.empty())) {
+                                     doubts(), layout().is_of_up(), takes_over_by_plan())) {
         // The agents' advice needs a record that can be written.
         std::erase_if(status.problems,
                       [](const Finding& one) { return one.topic == Topic::quorum; });

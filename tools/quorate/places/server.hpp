@@ -61,6 +61,8 @@ class ServerRemote final : public LocalRemote {
                              std::size_t answer_max = servers::packet_size_max) const;
 
   private:
+    // `recover` gives the missing servers up itself (core/facts/acknowledged.hpp).
+    bool takes_over_by_plan() const;
     void add_former_addresses(ClusterStatus& status) const;
     bool name_failing_agent(Finding& problem, const consensus::ServerView& view) const;
     // The servers whose certificates were not trusted at the last call.

@@ -13,8 +13,12 @@ constexpr Span give_up_deadline = seconds(20);
 
 }  // namespace
 
+bool ServerRemote::takes_over_by_plan() const {
+    return !local_.options.site.empty() || present(agent::TiebreakFiles{layout().root()}.id());
+}
+
 std::vector<std::string> ServerRemote::servers_to_give_up() {
-    if (local_.options.site.empty()) return {};
+    if (!takes_over_by_plan()) return {};
     const auto view = servers::ask_view(layout());
     if (!view || !view->state || view->missing.empty() || !view->split_from.empty() ||
         view->given_up_by || !view->original_at.empty() || refusal_of_give_up(view->missing, *view))

@@ -9,6 +9,7 @@
 #include "adapters/status/repairs.hpp"
 #include "adapters/status/second_store.hpp"
 #include "adapters/status/sites.hpp"
+#include "adapters/status/tiebreak.hpp"
 #include "adapters/status/tolerance.hpp"
 #include "core/explain.hpp"
 #include "core/rules/etcd_versions.hpp"
@@ -62,6 +63,7 @@ std::string service_summary(const agent::ClusterStatus& status) {
     const std::size_t replicas = std::max<std::size_t>(desired_of(status).size(), serving);
     const std::string count = std::to_string(serving) + " of " + std::to_string(replicas) +
                               (serving == 1 ? " serves" : " serve");
+    if (agent::either_half_may_fail(status)) return count + ", either half may fail";
     const auto spare = agent::tolerance_of(status).nodes;
     if (!spare) return count;
     const Truth truth = truth_of(HealthClaim::one_may_fail, status);
@@ -348,8 +350,8 @@ std::string render_unresolved(const MemberReports& members) {
 }
 
 std::string render_troubles(const agent::ClusterStatus& status) {
-    std::string text =
-        agent::render_sites(status) + render_builds(status.members) + render_downgrade(status);
+    std::string text = agent::render_sites(status) + agent::render_tiebreak(status) +
+                       render_builds(status.members) + render_downgrade(status);
     for (const MemberReport& member : status.members) {
         if (!member.agent) continue;
         const auto add = [&](const NextStep& trouble) {

@@ -258,7 +258,7 @@ Result<void> plan(const RecoverArguments& arguments) {
     return no_agent_did(*target, replies);
 }
 
-// Gives the servers up only for the plan that the person has seen. Then the agents restart, and
+// Gives the servers up only for the plan that the person has seen. Then the agents
 // write to the record what that plan had from their reports.
 Result<void> begin_take_over(Remote& target, const ServerNames& lost, const std::string& token) {
     const auto has_token = [&](const PlanReply& one) {

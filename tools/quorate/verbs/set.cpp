@@ -8,8 +8,10 @@
 #include <ranges>
 
 #include "adapters/base/number.hpp"
+#include "adapters/base/typed_text.hpp"
 #include "adapters/config/agent_config.hpp"
 #include "adapters/config/quota.hpp"
+#include "adapters/config/tiebreak_settings.hpp"
 #include "adapters/process/etcd_binary.hpp"
 #include "adapters/status/sites.hpp"
 #include "tools/cli/duration.hpp"
@@ -22,6 +24,7 @@
 #include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/remote/member.hpp"
 #include "tools/quorate/remote/operation.hpp"
+#include "tools/quorate/server/tiebreak.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {
@@ -85,6 +88,9 @@ Result<Outcome> list_settings(const machine::Layout& layout) {
         if (quota.value != std::numeric_limits<std::uint64_t>::max())
             rows.back()[2] = to_text(quota);
     }
+    const std::string bucket = QUORATE_TRY(agent::TiebreakFiles{layout.root()}.read()).store;
+    rows.push_back(
+        {tiebreak_key, bucket.empty() ? "default" : "set", bucket.empty() ? "none" : bucket});
     std::cout << render_table(rows);
     if (const auto rollout = unfinished_rollout(layout))
         std::cout << "not included, since it is unfinished: " << rollout->title << "\n";
@@ -238,12 +244,30 @@ Result<void> put_repairs_in_force(ServerRemote& target, bool asks_first) {
                           target.command("status"));
 }
 
+// The tie-breaker has credentials, so it is not among the settings that a rolling restart carries.
+// nullopt: the arguments do not name it. Empty: they unset it.
+Result<std::optional<std::string>> tiebreak_in(const SetArguments& arguments) {
+    const std::string start = std::string(tiebreak_key) + "=";
+    const auto given = std::ranges::find_if(
+        arguments.set, [&](const std::string& one) { return one.starts_with(start); });
+    const bool is_set = given != arguments.set.end();
+    if (!is_set && !std::ranges::contains(arguments.unset, tiebreak_key)) return std::nullopt;
+    if (arguments.set.size() + arguments.unset.size() > 1)
+        return bad_input("tiebreak: give it in a command of its own");
+    const std::string url(is_set ? trimmed(std::string_view(*given).substr(start.size())) : "");
+    return url == "none" ? "" : url;
+}
+
 Result<Outcome> set_settings(const SetArguments& arguments) {
     const machine::Layout layout = home_at(arguments.dir);
     QUORATE_TRY(must_not_be_in_a_pod(layout, set_with_helm));
     QUORATE_TRY(must_be_home(layout));
     if (arguments.set.empty() && arguments.unset.empty()) return list_settings(layout);
     QUORATE_TRY(must_own(layout));
+    if (const auto url = QUORATE_TRY(tiebreak_in(arguments))) {
+        QUORATE_TRY(must_run(layout));
+        return set_tiebreak(layout, *url);
+    }
     const auto change = QUORATE_TRY(as_input(setup_change_of(arguments, layout)));
     if (!layout.is_of_up()) QUORATE_TRY(must_run(layout));
     if (!must_run(layout))

@@ -79,6 +79,7 @@ void add_run(const Verb& program);
 void add_control_plane(const Verb& program);
 void add_delete_stuck_pods(const Verb& program);
 void add_answer(const Verb& program);
+void add_break_tie(const Verb& program);
 void add_restore_receive(const Verb& restore);
 
 }  // namespace quorate::cli
