@@ -62,6 +62,8 @@ func (r *Round) inject(action string, ordinal int, random *rand.Rand) {
 	case "fill-disk":
 		defer r.cluster.fillDisk(ordinal)()
 		time.Sleep(outage)
+	case "lose-half", "cut-halves":
+		r.disturbHalves(action, random)
 	case "power-cut":
 		if r.cluster.servers != nil {
 			r.cluster.cutPowerOfServers(false)

@@ -25,6 +25,8 @@ type Options struct {
 	settleTime time.Duration
 	isolated   bool
 	servers    bool
+	halves     int
+	versitygw  string
 	idle       bool
 	soak       time.Duration
 }
@@ -44,6 +46,8 @@ func parseOptions() Options {
 	flag.DurationVar(&o.settleTime, "settle", 5*time.Minute, "time limit for becoming steady")
 	flag.BoolVar(&o.isolated, "isolated", false, "the network and the mounts are this run's own")
 	flag.BoolVar(&o.servers, "servers", false, "run `quorate server` on several machines; needs root")
+	flag.IntVar(&o.halves, "halves", 0, "with -servers and -plan: servers in each of two halves, with a tie-breaker")
+	flag.StringVar(&o.versitygw, "versitygw", "versitygw", "the S3 server of the tie-breaker")
 	flag.BoolVar(&o.idle, "idle", false, "clients only watch while the steps are played")
 	flag.DurationVar(&o.soak, "soak", 0, "instead of a plan, watch one cluster's growth for this long")
 	flag.Parse()
@@ -80,6 +84,9 @@ func main() {
 		os.Exit(77)
 	} else if options.servers {
 		makeMachines()
+	}
+	if options.servers && options.halves > 0 {
+		startBucket(options)
 	}
 	var broken []string
 	for seed := options.seed; seed < options.seed+int64(options.rounds); seed++ {

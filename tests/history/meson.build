@@ -11,6 +11,13 @@ foreach name, flags : {'1': [], '2': [], 'servers-1': ['-servers'], 'servers-2':
     env: {'QUORATE_BINARY': quorate.full_path()}, depends: quorate,
     suite: ['history', 'long'], is_parallel: false, timeout: 7200)
 endforeach
+foreach halves : ['1', '2']
+  test('history-halves-' + halves, history,
+    args: ['-servers', '-halves', halves, '-seed', '0', '-rounds', '10', '-set', 'quorum_lost_after=5s',
+      '-plan', 'lose-half,cut-halves,cut-halves,lose-half'],
+    env: {'QUORATE_BINARY': quorate.full_path(), 'QUORATE_HISTORY_ETCD': '3.6'}, depends: quorate,
+    suite: ['history', 'long'], is_parallel: false, timeout: 7200)
+endforeach
 test('history-soak', history,
   args: ['-soak', '2h', '-seed', '0'],
   env: {'QUORATE_BINARY': quorate.full_path(), 'QUORATE_HISTORY_ETCD': '3.6'}, depends: quorate,

@@ -69,7 +69,8 @@ func (s Step) stopsMembers(size int) bool {
 
 // mustGoUnnoticed says whether a cluster of this size has to serve every request during the step.
 func (s Step) mustGoUnnoticed(size int) bool {
-	if s.has(outages...) || s.has(damages...) || s.has("power-cut", "restore", "bulk") {
+	if s.has(outages...) || s.has(damages...) || s.has(faultsOfHalves...) ||
+		s.has("power-cut", "restore", "bulk") {
 		return false
 	}
 	return min(size, s.sizeAfter(size)) >= 3 || !s.has("upgrade", "set", "rotate-ca")

@@ -56,6 +56,9 @@ func playRound(options Options, seed int64) Verdict {
 	dir := must(os.MkdirTemp(options.work, "round-"))
 	r := &Round{options: options, dir: dir, cluster: newCluster(options, dir),
 		history: newHistory(), releases: options.releases, size: 3, verdict: Verdict{}}
+	if options.halves > 0 {
+		r.size = 2 * options.halves
+	}
 	plan := strings.Split(options.plan, ",")
 	if options.plan == "" && options.soak == 0 {
 		r.releases = r.releases[random.Intn(max(1, len(r.releases)-1)):]
@@ -82,7 +85,7 @@ func playRound(options Options, seed int64) Verdict {
 func (r *Round) run(limit time.Duration, command ...string) (string, int) {
 	switch {
 	case r.cluster.servers != nil && command[0] == "up":
-		return r.cluster.foundServers(r.releases[0], r.options.settings)
+		return r.cluster.foundServers(r.size, r.releases[0], r.options.settings)
 	case r.cluster.servers != nil && command[0] == "scale":
 		return r.cluster.scaleServers(limit, r.size, r.releases[0])
 	}
@@ -98,8 +101,15 @@ func (r *Round) start() bool {
 	if !r.mustSucceed(up...) {
 		return false
 	}
+	if r.options.halves > 0 && !r.mustSucceed("set", "tiebreak=s3://ties") {
+		return false
+	}
 	// client.env names a server only once it votes.
-	r.client = r.cluster.connect(r.cluster.url(0), r.cluster.url(1), r.cluster.url(2))
+	var urls []string
+	for ordinal := range r.size {
+		urls = append(urls, r.cluster.url(ordinal))
+	}
+	r.client = r.cluster.connect(urls...)
 	// A fault in the first step could delay the first snapshot until much has been written.
 	hasBackup := eventually(commandTime, func() bool {
 		_, code := r.cluster.run(commandTime, "backup", "get", r.cluster.store,

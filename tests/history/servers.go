@@ -87,14 +87,14 @@ func (c *Cluster) startServer(ordinal int, first ...string) {
 	}()
 }
 
-func (c *Cluster) foundServers(etcd string, settings []string) (string, int) {
+func (c *Cluster) foundServers(size int, etcd string, settings []string) (string, int) {
 	first := []string{"--cluster-init", "--token", serverToken, "--etcd", etcd}
 	for _, setting := range settings {
 		first = append(first, "--set", setting)
 	}
 	c.startServer(0, first...)
 	eventually(commandTime, func() bool { return c.isServer(0) })
-	if output, code := c.scaleServers(commandTime, 3, etcd); code != 0 {
+	if output, code := c.scaleServers(commandTime, size, etcd); code != 0 {
 		return output, code
 	}
 	return c.run(commandTime, "backup", "enable", c.store)

@@ -15,6 +15,7 @@ A file NAME.mutants holds entries of this form, with a blank line between them:
     boundaries wiped-follower agent-dies    a reference and a fault: all of its cases, before any seed
     seeds    200                            budget, first seed is 1
     place    servers                        the seeds give lives without a host
+    place    ties                           or such lives with a tie-breaker
     place    lock-outs                      or lives with a thief, whose only id is THIEF
     place    kubeadm                        or lives with static pods, whose only id is KUBEADM
     canary   another-mutant S1              the mistake is in an oracle: with it, S1 no longer reports this
@@ -126,8 +127,8 @@ def check(mutants):
             raise Wrong(f"{mutant.where}: killed by what, by which canary, or why equivalent?")
         if not mutant.words.get("seeds", "0").isdigit():
             raise Wrong(f"{mutant.where}: seeds wants a number")
-        if mutant.words.get("place", "servers") not in ("servers", "lock-outs", "kubeadm"):
-            raise Wrong(f"{mutant.where}: the place is servers, lock-outs or kubeadm")
+        if mutant.words.get("place", "servers") not in ("servers", "ties", "lock-outs", "kubeadm"):
+            raise Wrong(f"{mutant.where}: the place is servers, ties, lock-outs or kubeadm")
         for edit in mutant.edits:
             if "MUTATED" not in edit.replace:
                 raise Wrong(f"{mutant.where}: an edit without MUTATED is live in every life")

@@ -1,6 +1,6 @@
 # Seeded mistakes, and the runner that must find each. Built only on demand: `ninja tests/mutants/quorate-mutants`, or
 # by `tools/test --long mutants`. See docs/development/simulator.md.
-mutant_files = files('membership.mutants', 'evidence.mutants', 'identity.mutants', 'recovery.mutants', 'authority.mutants', 'process.mutants', 'alarms.mutants', 'content.mutants', 'progress.mutants', 'simulator.mutants', 'oracles.mutants', 'tables.mutants', 'operations.mutants', 'consensus.mutants', 'lock_out.mutants', 'kubeadm.mutants', 'space.mutants', 'server.mutants')
+mutant_files = files('membership.mutants', 'evidence.mutants', 'identity.mutants', 'recovery.mutants', 'authority.mutants', 'process.mutants', 'alarms.mutants', 'content.mutants', 'progress.mutants', 'simulator.mutants', 'oracles.mutants', 'tables.mutants', 'operations.mutants', 'consensus.mutants', 'lock_out.mutants', 'kubeadm.mutants', 'space.mutants', 'server.mutants', 'tiebreak.mutants')
 
 # The files that mutants change. generate.py fails if this list is not exact.
 mutated_core = [
@@ -17,7 +17,8 @@ mutated_core = [
   'core/consensus/key_list.cpp', 'core/consensus/lock_out.cpp', 'core/consensus/roster.cpp',
   'core/rules/damage.cpp', 'core/server/sending.cpp', 'core/server/standing.cpp',
   'core/rules/server_adoption.cpp', 'core/rules/kubeadm_node.cpp', 'core/rules/admission.cpp', 'core/rules/repairs.cpp',
-  'core/rules/sites.cpp', 'core/rules/take_over.cpp']
+  'core/rules/sites.cpp', 'core/rules/take_over.cpp', 'core/rules/tiebreak.cpp', 'core/facts/acknowledged.cpp',
+  'core/facts/tie.cpp']
 mutated_sim = [
   'sim/faults/episodes.cpp', 'sim/faults/weather.cpp', 'sim/oracles/commands.cpp', 'sim/oracles/contents.cpp', 'sim/oracles/detection.cpp', 'sim/oracles/identities.cpp',
   'sim/oracles/intents.cpp', 'sim/oracles/knowledge.cpp', 'sim/oracles/oracles.cpp', 'sim/oracles/peace.cpp', 'sim/ports/journal.cpp', 'sim/run/conclude.cpp',

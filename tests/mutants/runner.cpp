@@ -85,6 +85,8 @@ sim::RunOptions options_of(const std::string& where) {
     sim::RunOptions options;
     options.seed = std::stoull(where.substr(std::string("seed ").size()));
     if (where.ends_with(on_servers)) options.place = sim::PlaceKind::servers;
+    options.has_tiebreak = where.ends_with(" of ties");
+    if (options.has_tiebreak) options.place = sim::PlaceKind::servers;
     return options;
 }
 
