@@ -33,6 +33,8 @@ def parse():
     options = parser.parse_args()
     options.etcd = options.etcd or subprocess.check_output([ROOT / "tools/etcd-versions", "--path", "3.6"], text=True).strip()
     options.etcdctl = pathlib.Path(options.etcd).with_name("etcdctl")
+    options.versitygw = lambda: subprocess.check_output(
+        [ROOT / "tools/kube-versions", "--path", "versitygw"], text=True).strip() + "/versitygw"
     options.load = ROOT / "build/tests/bench/load_client"
     for program in (options.quorate, options.etcd, options.etcdctl, options.load):
         if not pathlib.Path(program).is_file():
@@ -67,7 +69,11 @@ def main():
         today = days.setdefault(date, {"machine": machine.description(), "results": {}})
         for (row, mib), result in results.items():
             today["results"].setdefault(row, {})[str(mib)] = result
-        file.write_text(json.dumps(dict(sorted(days.items())[-2:])) + "\n")
+        # An earlier day stays as long as it has the only figure of a row.
+        last = dict(sorted(days.items())[-2:])
+        rows = {row for day in last.values() for row in day["results"]}
+        earlier = {date: day for date, day in sorted(days.items()) if day["results"].keys() - rows}
+        file.write_text(json.dumps(earlier | last) + "\n")
 
     too_large = {mib: why for mib in options.mib if (why := machine.why_too_small(mib))}
     options.mib = sorted(set(options.mib) - set(too_large))

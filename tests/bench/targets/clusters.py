@@ -50,6 +50,8 @@ def encoded(text):
 class Cluster:
     """A subclass has `pki`, form(), replace(k), data_of(k) and recover()."""
 
+    size = 3
+
     def __init__(self, options, first_machine):
         self.options, self.first_machine = options, first_machine
         self.dir = tempfile.mkdtemp(prefix="quorate-bench-")
@@ -63,7 +65,7 @@ class Cluster:
         return self
 
     def __exit__(self, *_):
-        for k in range(3):
+        for k in range(self.size):
             self.power_off(k)
         for child in self.children.values():
             child.wait()
@@ -137,11 +139,11 @@ class Cluster:
 
     def leader(self):
         def find():
-            return [k for k in range(3) if (one := self.status(k)).get("leader") == one["header"]["member_id"]]
+            return [k for k in range(self.size) if (one := self.status(k)).get("leader") == one["header"]["member_id"]]
         return until("a leader", find)[0]
 
     def load(self, *words, first=0):
-        urls = ",".join(f"https://{self.address((first + k) % 3)}:2379" for k in range(3))
+        urls = ",".join(f"https://{self.address((first + k) % self.size)}:2379" for k in range(self.size))
         return [self.options.load, self.pki, urls, *map(str, words)]
 
     def fill(self, prefix, mib):
@@ -203,7 +205,7 @@ class ByHand(Cluster):
     def __init__(self, options):
         super().__init__(options, 0)
         self.pki = self.dir
-        names = ",".join(f"IP:{self.address(k)}" for k in range(3))
+        names = ",".join(f"IP:{self.address(k)}" for k in range(self.size))
         subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
                         "-subj", "/CN=bench", "-addext", f"subjectAltName={names},IP:127.0.0.1",
                         "-out", f"{self.pki}/client.crt", "-keyout", f"{self.pki}/client.key"],
@@ -214,7 +216,7 @@ class ByHand(Cluster):
         return f"{self.dir}/m{k}"
 
     def start_etcd(self, k, *more):
-        members = ",".join(f"m{n}=https://{self.address(n)}:2380" for n in range(3))
+        members = ",".join(f"m{n}=https://{self.address(n)}:2380" for n in range(self.size))
         command = [self.options.etcd, f"--name=m{k}", f"--data-dir={self.data_of(k)}", f"--initial-cluster={members}",
                    "--listen-client-urls=https://0.0.0.0:2379", "--listen-peer-urls=https://0.0.0.0:2380",
                    f"--advertise-client-urls=https://{self.address(k)}:2379",
@@ -226,9 +228,9 @@ class ByHand(Cluster):
         self.start(k, command)
 
     def form(self):
-        for k in range(3):
+        for k in range(self.size):
             self.start_etcd(k)
-        for k in range(3):
+        for k in range(self.size):
             self.await_vote(k)
 
     def start_again(self, k):
@@ -277,7 +279,7 @@ class Servers(Cluster):
         return done.stdout
 
     def form(self):
-        for k in range(3):
+        for k in range(self.size):
             how = ([f"--server=https://{self.address(0)}:2382"] if k else
                    ["--cluster-init", *(f"--set={key}={value}" for key, value in self.settings.items())])
             self.start(k, [self.options.quorate, "server", f"--name=m{k}", f"--dir={self.dir}/m{k}",

@@ -16,6 +16,7 @@ import numpy
 
 from . import machine
 from .clusters import ByHand, Servers, encoded, until
+from .pairs import Pair, PairByHand, PairWithTiebreak, bucket
 
 
 @dataclass(frozen=True)
@@ -41,6 +42,9 @@ ROWS = {
     "defragmentation": Row("p99 of puts during a defragmentation", "at rest", "ms", 1.5),
     "puts": Row("puts a second", "bare etcd", "/s", 0.99, is_minimum=True, narrow=0.01),
     "give-up": Row("from `give-up` to the first write", "`--force-new-cluster`", "s", 3),
+    "tiebreak": Row("two machines: from the loss of one to the next write",
+                    "a script that waits 5 s, and runs `--force-new-cluster`", "s", 1.5),
+    "tiebreak-puts": Row("puts a second with a tie-breaker", "without one", "/s", 0.99, is_minimum=True, narrow=0.01),
     # These two and the simulator's speed have no target. Their limits only show that a figure has become worse.
     "processor": Row("processor time of Quorate on an idle server", "that server's etcd", "% of a core", 0.5),
     "memory": Row("proportional set size of Quorate on an idle server", "an empty etcd", "MiB", 1.3),
@@ -51,6 +55,7 @@ ROWS = {
 }
 
 CARE_MIB = 256
+PAIR_MIB = 100
 REST_S = 8
 
 
@@ -162,14 +167,15 @@ def care(options):
         yield with_waste
 
 
-def puts_a_second(options):
-    def rate(cluster):
-        with cluster.clients("saturate") as puts:
-            began = time.monotonic()
-            time.sleep(3)  # the measured span itself
-            ended = time.monotonic()
-        return sum(began <= end < ended for _, end in puts) / (ended - began)
+def rate(cluster):
+    with cluster.clients("saturate") as puts:
+        began = time.monotonic()
+        time.sleep(3)  # the measured span itself
+        ended = time.monotonic()
+    return sum(began <= end < ended for _, end in puts) / (ended - began)
 
+
+def puts_a_second(options):
     with Servers(options) as ours, ByHand(options) as bare:
         yield lambda ours_first: {("puts", 0): in_order(ours_first, lambda: rate(ours), lambda: rate(bare))}
 
@@ -187,6 +193,22 @@ def give_up(options):
             return time.monotonic() - began
 
     yield lambda ours_first: {("give-up", 0): in_order(ours_first, lambda: recovery(Servers), lambda: recovery(ByHand))}
+
+
+def tiebreak(options):
+    def outage(kind):
+        with kind(options) as cluster:
+            cluster.grow_to(PAIR_MIB)
+            began = time.monotonic()
+            cluster.power_off(1)
+            cluster.go_on_alone()
+            return time.monotonic() - began
+
+    with bucket(options.versitygw()):
+        yield lambda ours_first: {("tiebreak", PAIR_MIB): in_order(
+            ours_first, lambda: outage(PairWithTiebreak), lambda: outage(PairByHand))}
+        with PairWithTiebreak(options) as ours, Pair(options) as plain:
+            yield lambda ours_first: {("tiebreak-puts", 0): in_order(ours_first, lambda: rate(ours), lambda: rate(plain))}
 
 
 def idle(options):
@@ -317,4 +339,5 @@ def simulator(options):
 
 
 MEASURES = {"crashes": crashes, "repairs": repairs, "comparisons": comparisons, "care": care, "puts": puts_a_second,
-            "give-up": give_up, "idle": idle, "strangers": strangers, "lock-out": lock_out, "simulator": simulator}
+            "give-up": give_up, "tiebreak": tiebreak,
+            "idle": idle, "strangers": strangers, "lock-out": lock_out, "simulator": simulator}

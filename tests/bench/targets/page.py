@@ -96,7 +96,7 @@ def plot(figures, path):
 def write(days, folder, page):
     """Returns the table of verdicts. `page` may be None."""
     last = dict(sorted(days.items())[-2:])
-    figures = newest_figures(last)
+    figures = newest_figures(days)
     plot(figures, folder / "cost-against-size.svg")
     if page:
         text = table_for_manual(figures)
