@@ -381,10 +381,11 @@ std::string break_one_more_thing(World& world) {
 }
 
 static bool was_rebuilt_without_an_order(const World& world) {
-    const auto& record = world.store.record;
-    return record && !record->rebuild && std::ranges::any_of(world.volumes, [&](const Volume& one) {
-               return one.identity && record->epoch < one.identity->epoch;
-           });
+    return std::ranges::any_of(world.agents, [](const Placed<Agent>& agent) {
+        const Facts& facts = agent->state().facts;
+        return facts.record && !facts.record->rebuild && facts.disk && facts.disk->identity &&
+               facts.record->epoch < facts.disk->identity->epoch;
+    });
 }
 
 std::string follow_next_steps(World& world) {
