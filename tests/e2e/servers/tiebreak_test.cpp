@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 
 #include <fstream>
+#include <map>
 
 #include "tests/e2e/servers/machines.hpp"
 #include "tests/e2e/support/patroni.hpp"
@@ -156,24 +157,33 @@ TEST_F(LongTiebreak, ThatIsUnsetLeavesTheTakeOverToAPerson) {
     EXPECT_EQ(status(at('a'))["epoch"], 1);
 }
 
-TEST_F(LongTiebreak, KeepsTheLockAndThePasswordOfPatroni) {
+TEST_F(LongTiebreak, GivesPatroniOnTheSameTwoMachinesAPrimaryAgain) {
     if (Patroni::is_too_old()) GTEST_SKIP() << "this etcd needs a newer Patroni in the PATH";
     form_halves(2);
     std::ofstream(dir() / "password") << "s3cret\n";
-    Patroni patroni(dir() / "patroni");
     const std::string settings =
         at('a').must({"client", "add", "patroni", "--password-file", dir() / "password", "--to",
                       dir() / "etcd", "--group", Patroni::group()});
     at('a').must({"auth", "enable"});
-    patroni.start(settings, "ttl: 30, retry_timeout: 10");  // its defaults
-    for (const auto& [lost, left] : {std::pair{"a", "b"}, {"b", "a"}}) {
-        ASSERT_TRUE(patroni.goes_on_leading()) << patroni.log();
-        await_both_halves();
-        set_power(lost, false);
-        write_to(left);
-        ASSERT_TRUE(patroni.goes_on_leading()) << patroni.log();
-        set_power(lost, true);
+    std::map<char, Patroni> nodes;
+    for (const char name : all) {
+        const Patroni::Host host{at(name).name(), at(name).address(), at(name).here({})};
+        Patroni& node = nodes.try_emplace(name, dir() / ("pg-" + host.name), host).first->second;
+        node.start(settings, "ttl: 30, retry_timeout: 10");  // its defaults
+        await("its role", [&] { return node.is(name == 'a' ? "primary" : "replica"); });
     }
+    const auto lose = [&](char lost, char left) {
+        await_both_halves();
+        set_power({lost}, false);
+        nodes.at(lost).power_off();
+        ASSERT_TRUE(nodes.at(left).goes_on_leading()) << nodes.at(left).log();
+        await("a primary", [&] { return nodes.at(left).is("primary"); });
+        set_power({lost}, true);
+        nodes.at(lost).restart();
+    };
+    lose('b', 'a');
+    await("the standby", [&] { return nodes.at('b').is("replica"); });
+    lose('a', 'b');
 }
 
 }  // namespace

@@ -15,7 +15,15 @@ namespace quorate::e2e {
 
 class Patroni {
   public:
-    explicit Patroni(std::filesystem::path dir) : dir_(std::move(dir)) {
+    // Another machine than that of the test.
+    struct Host {
+        std::string name;
+        std::string address;
+        std::vector<std::string> enter;  // the command that runs another one there
+    };
+
+    explicit Patroni(std::filesystem::path dir, Host host = {"n1", "127.0.0.1", {}})
+        : dir_(std::move(dir)), host_(std::move(host)) {
         std::filesystem::create_directory(dir_);
         std::filesystem::permissions(dir_.parent_path(), std::filesystem::perms::others_exec,
                                      std::filesystem::perm_options::add);
@@ -24,9 +32,7 @@ class Patroni {
     // A Patroni that is paused leaves its PostgreSQL running.
     ~Patroni() {
         process_.stop(SIGTERM);
-        const pid_t postgres = std::atoi(text_of(dir_ / "data/postmaster.pid").c_str());
-        if (postgres > 0 && ::kill(postgres, SIGQUIT) == 0)
-            eventually([&] { return !alive(postgres); });
+        power_off();
     }
 
     // For the etcd under test (docs/servers/clients.md).
@@ -42,12 +48,13 @@ class Patroni {
                const std::string& timings = "ttl: 300, retry_timeout: 100") {
         const std::filesystem::path programs =
             std::filesystem::directory_iterator("/usr/lib/postgresql")->path() / "bin";
-        const std::string postgres = "127.0.0.1:" + std::to_string(free_port());
+        const std::string postgres = host_.address + ":" + std::to_string(free_port());
         std::ofstream(dir_ / "patroni.yml")
-            << "scope: pg\nname: n1\nrestapi: {listen: " << api_ << ", connect_address: " << api_
-            << "}\nbootstrap:\n  dcs: {loop_wait: 1, " << timings
+            << "scope: pg\nname: " << host_.name << "\nrestapi: {listen: " << api_
+            << ", connect_address: " << api_ << "}\nbootstrap:\n  dcs: {loop_wait: 1, " << timings
             << "}\n"
-               "  initdb: [no-sync]\n  pg_hba: [host all all 127.0.0.1/32 trust]\n"
+               "  initdb: [no-sync]\n  pg_hba: [host all all samenet trust, host replication all "
+               "samenet trust]\n"
                "postgresql:\n  listen: "
             << postgres << "\n  connect_address: " << postgres << "\n  data_dir: " << dir_ / "data"
             << "\n  bin_dir: " << programs << "\n  pgpass: " << dir_ / "pgpass"
@@ -63,7 +70,19 @@ class Patroni {
         if (::geteuid() == 0)
             command.insert(command.begin(), {"setpriv", std::string("--reuid=") + user,
                                              "--regid=" + group(), "--clear-groups"});
+        command.insert_range(command.begin(), host_.enter);
         process_.start(command, dir_ / "patroni.log");
+    }
+    void power_off() {
+        process_.kill();
+        const pid_t postgres = std::atoi(text_of(dir_ / "data/postmaster.pid").c_str());
+        if (postgres > 0 && ::kill(postgres, SIGQUIT) == 0)
+            eventually([&] { return !alive(postgres); });
+    }
+    // As its REST API answers a load balancer; `role` is primary or replica.
+    bool is(const std::string& role) const {
+        return run({"curl", "--silent", "--fail", "--max-time", "2", api_ + "/" + role}).status ==
+               0;
     }
     Ran control(const std::string& verb) const {
         return run({"patronictl", "--config-file", dir_ / "patroni.yml", verb, "--wait"});
@@ -91,7 +110,8 @@ class Patroni {
     static constexpr const char* user = "nobody";
 
     std::filesystem::path dir_;
-    std::string api_ = "127.0.0.1:" + std::to_string(free_port());
+    Host host_;
+    std::string api_ = host_.address + ":" + std::to_string(free_port());
     Process process_;
 };
 
