@@ -262,9 +262,13 @@ bool another_is_survivor(const State& state) {
 // The order was approved with what the record said then. This volume continues its member and holds
 // more: its etcd was cut off, and may have acknowledged writes until its agent saw the order. When
 // the order is taken back, the cluster goes on with this volume, or a person decides again and
-// knows of it (S4, S7).
+// knows of it (S4, S7). The half that has lost a tie may hold more too, but could commit none of
+// it.
 bool holds_more_than_ordered(const State& state) {
     const Facts& facts = state.facts;
+    if (stage_of_tie(facts) == TieStage::lost && facts.record->rebuild &&
+        facts.record->rebuild->bump == LogIndex{})
+        return false;
     return another_is_survivor(state) && !state.replica.condemned && has_data(facts) &&
            !discontinuity(volume_of(facts)) && facts.record->rebuild->position < facts.disk->last;
 }

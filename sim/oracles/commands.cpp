@@ -222,7 +222,9 @@ void Oracles::rebuilding(std::uint8_t o, const RebuildEtcd& how) {
     const bool missed_a_restore = restored_unaware_ != ClusterId{} && own != restored_unaware_;
     if (excused(Excuse::missed_restore, "S8", missed_a_restore)) highest_ = highest_of_[own];
     // Without a bump the history stays, so the cluster may begin at its last revision.
-    if (first < highest_.value || (first == highest_.value && how.bump != LogIndex{}))
+    if ((first < highest_.value || (first == highest_.value && how.bump != LogIndex{})) &&
+        !excused(Excuse::continued_history, "S8",
+                 how.bump == LogIndex{} && went_back_unaware_at_ != Instant{}))
         report("S8", "the cluster rebuilt from " + name(Ordinal{o}) + " begins at revision " +
                          std::to_string(first) + " although revision " +
                          std::to_string(highest_.value) + " was acknowledged");

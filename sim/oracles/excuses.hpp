@@ -55,6 +55,7 @@ enum class Excuse : std::uint8_t {
     another_history,
     lease_of_other_side,
     cancelled_rebuild,
+    continued_history,
     count_,
 };
 inline constexpr auto excuses_count = static_cast<std::size_t>(Excuse::count_);

@@ -166,6 +166,16 @@ TEST(TakeOverByTie, IsCancelledIfAnotherSurvivorDoesNotStop) {
     EXPECT_EQ("X49", answer(turn_replica(agent)));
 }
 
+TEST(TakeOverByTie, IsNotCancelledForEntriesThatTheLoserCouldNotCommit) {
+    State agent = stopped(1);
+    agent.facts.settings.tiebreak = "bucket";
+    agent.facts.record->rebuild = Rebuild{Ordinal{0}, {Term{3}, LogIndex{599}}, {}, "token"};
+    none_serves(agent, minutes(1));
+    ASSERT_EQ("X14", answer(turn_replica(agent)));
+    agent.facts.record->given_up = second;
+    EXPECT_EQ("X15", answer(turn_replica(agent)));
+}
+
 TEST(ReturnOfAHalf, WaitsAfterTheSecondTakeOverInARow) {
     State agent = after(state(0, 2), TiebreakSet{"bucket"});
     asks_admission(agent, 1);
