@@ -1,5 +1,6 @@
 #include "adapters/agent/tiebreaker.hpp"
 
+#include <algorithm>
 #include <format>
 #include <sstream>
 #include <utility>
@@ -7,6 +8,7 @@
 #include "adapters/clock/clock.hpp"
 #include "core/base/limits.hpp"
 #include "core/facts/tie.hpp"
+#include "core/rules/tiebreak.hpp"
 
 namespace quorate::agent {
 namespace {
@@ -113,6 +115,10 @@ void Tiebreaker::start(Run& run, const std::vector<std::string>& arguments, Span
 std::optional<TiebreakReport> Tiebreaker::report(const State& state) const {
     const Facts& facts = state.facts;
     if (settings_.id.empty()) return std::nullopt;
+    const auto is_delayed = [&](const auto& replica) {
+        return replica.second.claim == VolumeClaim::wants_admission &&
+               return_is_delayed(state, replica.first);
+    };
     return TiebreakReport{.id = settings_.id,
                           .store = settings_.store,
                           .trouble = trouble_,
@@ -120,7 +126,9 @@ std::optional<TiebreakReport> Tiebreaker::report(const State& state) const {
                                          !record_has_no_open_tie(facts) &&
                                          facts.voters_reached.applied != LogIndex{},
                           .stage = stage_of_tie(facts),
-                          .failure = facts.tie.failure};
+                          .failure = facts.tie.failure,
+                          .delays_return = facts.record && facts.desired &&
+                                           std::ranges::any_of(facts.record->replicas, is_delayed)};
 }
 
 }  // namespace quorate::agent

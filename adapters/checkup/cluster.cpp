@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "adapters/base/word_for.hpp"
+#include "adapters/status/tiebreak.hpp"
 #include "core/rules/slow_disks.hpp"
 
 namespace quorate::checkup {
@@ -115,7 +116,9 @@ Checkup judge(const ClusterStatus& status) {
     for (const MemberReport& member : status.members)
         judge_replica(status, member, result);
     judge_claims_of(status, result);
-    judge_voters(agent::desired_of(status).size(), result);
+    // A tie-breaker needs an even number.
+    if (agent::render_tiebreak(status).empty())
+        judge_voters(agent::desired_of(status).size(), result);
     if (is_off(status.backup))
         result.findings.push_back({"backup",
                                    best_of(status.backup.local)

@@ -22,7 +22,7 @@ constexpr int racers = 8;
 Result<std::unique_ptr<Bucket>> open_ties(const TiebreakPlace& where) {
     const std::string shown = without_secrets(where.url);
     if (!where.url.starts_with("s3://") || shown != where.url)
-        return refused("is no store with conditional writes; use s3://bucket/prefix", shown);
+        return refused("must have the form s3://bucket/prefix, with the key in variables", shown);
     const S3Place parts = QUORATE_TRY(s3_place_of(where.url));
     return std::make_unique<Bucket>(parts.bucket, parts.prefix + where.id + "/");
 }

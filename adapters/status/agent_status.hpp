@@ -84,7 +84,8 @@ struct TiebreakReport {
     std::optional<std::string> trouble = {};
     bool is_prepared = false;  // the agent has the evidence that a take-over needs
     TieStage stage = TieStage::open;
-    std::string failure = {};  // TieFacts::failure
+    std::string failure = {};    // TieFacts::failure
+    bool delays_return = false;  // of the other half, because its link has failed repeatedly
 };
 
 // What only a replica's own agent knows.

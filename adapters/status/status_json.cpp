@@ -211,6 +211,7 @@ struct JsonFields<agent::TiebreakReport> {
         field("is_prepared", x.is_prepared);
         field("stage", x.stage);
         field("failure", x.failure);
+        field("delays_return", x.delays_return);
     }
 };
 

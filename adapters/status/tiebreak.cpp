@@ -38,6 +38,12 @@ std::string obstacle_at(const MemberReport& member, const std::string& id) {
 std::string obstacle_to_take_over(const ClusterStatus& status, const std::string& id) {
     if (asks_before_repairs(status)) return "repairs wait for an approval";
     if (status.maintenance) return "a server is in maintenance";
+    if (std::ranges::any_of(status.members, [](const MemberReport& member) {
+            return tiebreak_of(member) != nullptr && tiebreak_of(member)->delays_return;
+        }))
+        return "the other half was lost twice in a row, and joins only when it has stayed in reach";
+    if (status.members.size() % 2 == 0 && voters_in(status) < status.members.size())
+        return "the other half has not joined again";
     if (std::string why = why_no_equal_halves(status); !why.empty()) return why;
     for (const MemberReport& member : status.members)
         if (const std::string why = obstacle_at(member, id);
@@ -47,7 +53,7 @@ std::string obstacle_to_take_over(const ClusterStatus& status, const std::string
     return {};
 }
 
-// Empty: no agent that answers has got anywhere with a tie.
+// Empty: no tie is under way.
 std::string course_of_tie(const ClusterStatus& status) {
     for (const MemberReport& member : status.members) {
         const TiebreakReport* own = tiebreak_of(member);
@@ -56,6 +62,14 @@ std::string course_of_tie(const ClusterStatus& status) {
         if (own->stage == TieStage::taken_over) return "this half has won, and takes over";
         if (!own->failure.empty()) return "this half cannot take over: " + own->failure;
     }
+    const auto may_take_over = [](const MemberReport& member) {
+        return tiebreak_of(member) != nullptr && tiebreak_of(member)->is_prepared;
+    };
+    if (std::ranges::none_of(status.members, &MemberReport::ready) &&
+        std::ranges::any_of(status.members, may_take_over) && !asks_before_repairs(status) &&
+        !status.maintenance)
+        return "if the other half's machines stay silent, this half tries to take over within "
+               "seconds; wait for that";
     return {};
 }
 
@@ -64,8 +78,7 @@ std::string course_of_tie(const ClusterStatus& status) {
 std::string why_no_equal_halves(const ClusterStatus& status) {
     const std::size_t voters = voters_in(status);
     if (voters % 2 != 0 || voters == 0)
-        return std::format("{} {} no two equal halves", voters,
-                           voters == 1 ? "voter is" : "voters are");
+        return std::format("equal halves need an even number of voters, not {}", voters);
     const std::vector<SiteReport> sites = sites_of(status);
     const auto is_no_half = [&](const SiteReport& site) { return site.voters * 2 != voters; };
     const auto unequal = std::ranges::find_if(sites, is_no_half);
@@ -88,7 +101,7 @@ std::vector<Finding> problems_of_tiebreak(const ClusterStatus& status) {
                 {Topic::risk,
                  member.ordinal,
                  {},
-                 "it cannot read the bucket of the tie-breaker: " + *own->trouble,
+                 "the bucket of the tie-breaker cannot be read: " + *own->trouble,
                  "tries again; no write waits for the bucket",
                  {"bring the bucket back. For other credentials, or after the bucket was emptied, "
                   "run",

@@ -107,6 +107,7 @@ using LongTiebreak = Tiebreak;
 
 TEST_F(Tiebreak, LetsEitherOfTwoServersGoOnAlone) {
     form_halves(2);
+    EXPECT_FALSE(at('a').quorate({"check"}).out.contains("even-voters"));
     lose_and_return("a", "b");
     lose_and_return("b", "a");
     expect_all_writes_and_no_jump();
@@ -140,18 +141,19 @@ TEST_F(LongTiebreak, ThatIsAwayStopsNoWriteAndLetsNoHalfGoOn) {
 
 TEST_F(LongTiebreak, IsRefusedWithOneLine) {
     form_empty(1);
-    expect_one_line(set_tiebreak(), 2, {"no two equal halves"});
+    expect_one_line(set_tiebreak(), 2, {"even number of voters"});
     join(add_machine(), at('a'));
     await_steady("ab");
     expect_one_line(set_tiebreak("wrong"), 2, {"s3://ties/pair"});
     expect_one_line(at('a').quorate({"set", "tiebreak=/mnt/shared"}), 2, {"s3://"});
+    expect_one_line(at('a').quorate({"set", "tiebreak="}), 2, {"--unset"});
     EXPECT_FALSE(at('b').must({"status"}).contains("tie-breaker"));
 }
 
 TEST_F(LongTiebreak, ThatIsUnsetLeavesTheTakeOverToAPerson) {
     form_halves(2);
     at('b').must({"set", "--unset", "tiebreak"});
-    await("its end", [&] { return !at('a').quorate({"status"}).out.contains("tie-breaker"); });
+    EXPECT_FALSE(at('a').quorate({"status"}).out.contains("tie-breaker"));
     set_power("b", false);
     await_line_of('a', "give-up");
     EXPECT_EQ(status(at('a'))["epoch"], 1);

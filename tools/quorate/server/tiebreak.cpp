@@ -69,6 +69,11 @@ Result<Outcome> set_tiebreak(const machine::Layout& layout, const std::string& u
     if (url.empty()) {
         if (before.id.empty()) return unchanged("there is no tie-breaker");
         QUORATE_TRY(share_tiebreak(target, {}));
+        // Until an agent has read that, `status` promises a take-over.
+        Polling(target, tiebreak_patience).until([&] {
+            const auto now = target.status();
+            return !now || agent::render_tiebreak(*now).empty();
+        });
         return changed("there is no tie-breaker now; its objects stay in " + before.store);
     }
     ClusterStatus status = QUORATE_TRY(target.status());

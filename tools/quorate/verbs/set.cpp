@@ -255,7 +255,9 @@ Result<std::optional<std::string>> tiebreak_in(const SetArguments& arguments) {
     if (arguments.set.size() + arguments.unset.size() > 1)
         return bad_input("tiebreak: give it in a command of its own");
     const std::string url(is_set ? trimmed(std::string_view(*given).substr(start.size())) : "");
-    return url == "none" ? "" : url;
+    if (is_set && url.empty())
+        return bad_input("tiebreak: has no value; give s3://bucket/prefix, or --unset tiebreak");
+    return url == "none" ? "" : url.substr(0, url.find_last_not_of('/') + 1);
 }
 
 Result<Outcome> set_settings(const SetArguments& arguments) {
