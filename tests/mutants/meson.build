@@ -71,6 +71,7 @@ core_mutated = static_library('core_mutated', core_copies,
 lifecycles_mutated = static_library('lifecycles_mutated', lifecycle_copies, include_directories: root,
   dependencies: [lifecycle, boost], build_by_default: false)
 consensus_mutated = static_library('consensus_mutated', consensus_copies, '../../core/consensus/contacts.cpp', '../../core/consensus/set_claim.cpp',
+  '../../core/consensus/give_up.cpp',
   include_directories: root, override_options: in_eights, cpp_args: consensus_args, build_by_default: false,
   dependencies: pure)
 server_mutated = static_library('server_mutated', server_copies, '../../core/server/calls.cpp',
