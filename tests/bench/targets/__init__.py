@@ -1,0 +1,1 @@
+"""The benchmarks on servers, which tests/bench/run starts."""
