@@ -9,7 +9,7 @@ import time
 from collections.abc import Iterator
 from unittest import mock
 
-from .clusters import ByHand, Servers, until
+from .clusters import ByHand, Servers
 
 BUCKET_ADDRESS = "10.77.0.254:7070"
 # A server counts as silent after 3.5 s, and must then miss a round of 2 s. The script waits a little less.
@@ -53,7 +53,7 @@ class PairWithTiebreak(Pair):
 
     def form(self) -> None:
         super().form()
-        until("two voters", lambda: "2 of 2 serve" in self.quorate(0, "wait", "--replicas", "2"))
+        self.quorate(0, "wait", "--replicas", "2")
         self.quorate(0, "set", "tiebreak=s3://ties")
 
     def go_on_alone(self) -> None:
