@@ -172,7 +172,7 @@ constexpr ExcuseRow excuses[] = {
      "and reaches no other server before it carries that order out. Its data is then of an epoch "
      "that the record does not have, and no plan offers it",
      "when a person restores a backup, or salvages that data"},
-    {Excuse::continued_history, ExcuseKind::excuse, "S8",
+    {Excuse::continued_history, ExcuseKind::gap, "S8",
      "a rebuild that raises no revision continues a history which had gone back without a witness",
      "with that rebuild"},
 };
