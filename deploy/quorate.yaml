@@ -72,7 +72,7 @@ controlPlane:
         value: /data/pki/etcd/client.key
       - name: QUORATE_DEPLOYED_CLAIM
         value: data-$(VCLUSTER_NAME)-etcd-0
-      image: localhost/quorate:0.1.0
+      image: localhost/quorate:0.2.0
       imagePullPolicy: IfNotPresent
       livenessProbe:
         failureThreshold: 6

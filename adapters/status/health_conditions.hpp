@@ -3,7 +3,7 @@
 //     Problem   True: the problem to take first, with its topic as the reason
 //               False: this agent sees a steady cluster, and its share of each claim holds
 //               Unknown: it knows of no problem, but has no evidence for False
-//     Summary   "etcd=3.6.16 quorate=0.1.0 space=40% backup=ok"; only for people to read
+//     Summary   "etcd=3.6.16 quorate=0.2.0 space=40% backup=ok"; only for people to read
 //
 // Neither changes while a cluster is idle, so neither has an age or an exact size.
 #pragma once

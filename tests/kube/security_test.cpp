@@ -19,7 +19,7 @@ TEST_F(Security, PodsRunUnderTheRestrictedProfile) {
           .labels = {profile + "enforce=restricted", profile + "enforce-version=latest"}});
     // The profile is enforced: it refuses a pod that is not restricted.
     const Ran refused =
-        cluster().kubectl({"run", "loose", "--image=localhost/quorate:0.1.0", "--restart=Never"});
+        cluster().kubectl({"run", "loose", "--image=localhost/quorate:0.2.0", "--restart=Never"});
     EXPECT_NE(refused.status, 0) << refused.out;
     EXPECT_NE(refused.err.find("PodSecurity"), std::string::npos) << refused.err;
 }

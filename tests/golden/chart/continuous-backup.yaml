@@ -42,9 +42,9 @@ metadata:
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: quorate-0.1.0
+    helm.sh/chart: quorate-0.2.0
 spec:
   podSelector:
     matchLabels:
@@ -83,9 +83,9 @@ metadata:
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: quorate-0.1.0
+    helm.sh/chart: quorate-0.2.0
     quorate/agents: q
   annotations:
     helm.sh/resource-policy: keep
@@ -102,9 +102,9 @@ metadata:
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: quorate-0.1.0
+    helm.sh/chart: quorate-0.2.0
     quorate/agents: q
   annotations:
     helm.sh/resource-policy: keep
@@ -121,9 +121,9 @@ metadata:
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: quorate-0.1.0
+    helm.sh/chart: quorate-0.2.0
 data:
   vcluster.yaml: |
     controlPlane:
@@ -170,9 +170,9 @@ metadata:
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: quorate-0.1.0
+    helm.sh/chart: quorate-0.2.0
     app.kubernetes.io/component: backup
 spec:
   clusterIP: None
@@ -196,9 +196,9 @@ metadata:
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: quorate-0.1.0
+    helm.sh/chart: quorate-0.2.0
     app.kubernetes.io/component: backup
 spec:
   replicas: 1
@@ -237,7 +237,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: quorate
-          image: "localhost/quorate:0.1.0"
+          image: "localhost/quorate:0.2.0"
           imagePullPolicy: IfNotPresent
           command: [quorate, backup, run, --config, /etc/quorate]
           env:
@@ -307,9 +307,9 @@ metadata:
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: quorate-0.1.0
+    helm.sh/chart: quorate-0.2.0
 spec:
   groups:
     - name: quorate-ns-q
@@ -589,9 +589,9 @@ metadata:
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: quorate-0.1.0
+    helm.sh/chart: quorate-0.2.0
 spec:
   selector:
     matchLabels:

@@ -10,9 +10,9 @@ metadata:
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: quorate-0.1.0
+    helm.sh/chart: quorate-0.2.0
     team: db
   annotations:
     team: db
@@ -81,9 +81,9 @@ metadata:
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: quorate-0.1.0
+    helm.sh/chart: quorate-0.2.0
     team: db
 spec:
   podSelector:
@@ -110,9 +110,9 @@ metadata:
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: quorate-0.1.0
+    helm.sh/chart: quorate-0.2.0
 spec:
   maxUnavailable: 1
   unhealthyPodEvictionPolicy: IfHealthyBudget
@@ -132,9 +132,9 @@ metadata:
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: quorate-0.1.0
+    helm.sh/chart: quorate-0.2.0
 ---
 # Source: quorate/templates/stuck-pods.yaml
 apiVersion: v1
@@ -145,9 +145,9 @@ metadata:
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: quorate-0.1.0
+    helm.sh/chart: quorate-0.2.0
 ---
 # Source: quorate/templates/secrets.yaml
 apiVersion: v1
@@ -158,9 +158,9 @@ metadata:
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: quorate-0.1.0
+    helm.sh/chart: quorate-0.2.0
     quorate/agents: q
   annotations:
     helm.sh/resource-policy: keep
@@ -177,9 +177,9 @@ metadata:
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: quorate-0.1.0
+    helm.sh/chart: quorate-0.2.0
 data:
   vcluster.yaml: |
     controlPlane:
@@ -220,9 +220,9 @@ metadata:
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: quorate-0.1.0
+    helm.sh/chart: quorate-0.2.0
 rules:
   # The desired replica count and the pod management policy.
   - apiGroups: [apps]
@@ -297,9 +297,9 @@ metadata:
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: quorate-0.1.0
+    helm.sh/chart: quorate-0.2.0
 rules:
   - apiGroups: [apps]
     resources: [statefulsets]
@@ -328,9 +328,9 @@ metadata:
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: quorate-0.1.0
+    helm.sh/chart: quorate-0.2.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -349,9 +349,9 @@ metadata:
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: quorate-0.1.0
+    helm.sh/chart: quorate-0.2.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -371,9 +371,9 @@ metadata:
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: quorate-0.1.0
+    helm.sh/chart: quorate-0.2.0
     app.kubernetes.io/component: members
 spec:
   clusterIP: None
@@ -407,9 +407,9 @@ metadata:
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: quorate-0.1.0
+    helm.sh/chart: quorate-0.2.0
     app.kubernetes.io/component: clients
 spec:
   selector:
@@ -431,9 +431,9 @@ metadata:
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: quorate-0.1.0
+    helm.sh/chart: quorate-0.2.0
     app.kubernetes.io/component: agent
     team: db
   annotations:
@@ -645,9 +645,9 @@ metadata:
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: quorate-0.1.0
+    helm.sh/chart: quorate-0.2.0
     app.kubernetes.io/component: rollout
 spec:
   template:
@@ -701,9 +701,9 @@ metadata:
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: quorate-0.1.0
+    helm.sh/chart: quorate-0.2.0
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -748,9 +748,9 @@ metadata:
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: quorate-0.1.0
+    helm.sh/chart: quorate-0.2.0
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -819,9 +819,9 @@ metadata:
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: quorate-0.1.0
+    helm.sh/chart: quorate-0.2.0
 spec:
   policyName: quorate.ns.q
   validationActions: [Deny]
@@ -838,9 +838,9 @@ metadata:
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: quorate-0.1.0
+    helm.sh/chart: quorate-0.2.0
 spec:
   policyName: quorate-agents.ns.q
   validationActions: [Deny]

@@ -23,9 +23,9 @@ metadata:
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: q
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: quorate-0.1.0
+    helm.sh/chart: quorate-0.2.0
 data:
   vcluster.yaml: |
     controlPlane:
