@@ -87,26 +87,39 @@ nav:
           - docs/runbooks/bad-disk.md
           - docs/runbooks/stolen-key.md
   - Reference:
-      - docs/reference/commands.md
-      - docs/reference/quorate.md
-      - docs/reference/kubectl-quorate.md
-      - Notes on the plugin: docs/reference/kubectl.md
-      - docs/reference/settings.md
-      - docs/reference/values.md
-      - docs/reference/objects.md
-      - docs/reference/files.md
-      - docs/reference/status.md
-      - docs/reference/metrics.md
-      - docs/reference/restore.md
-      - docs/reference/migration.md
-      - docs/reference/etcd-releases.md
-      - docs/reference/older-formats.md
-      - docs/performance.md
-      - docs/security.md
-      - Report a vulnerability: SECURITY.md
-      - docs/compatibility.md
-      - docs/glossary.md
-      - CHANGELOG.md
+      - Commands:
+          - docs/reference/commands.md
+          - docs/reference/quorate.md
+          - docs/reference/kubectl-quorate.md
+          - Notes on the plugin: docs/reference/kubectl.md
+          - docs/reference/status.md
+          - docs/reference/output.md
+      - Configuration:
+          - docs/reference/settings.md
+          - docs/reference/values.md
+          - docs/reference/objects.md
+          - docs/reference/files.md
+          - docs/reference/metrics.md
+      - Details of the guides:
+          - Servers: docs/reference/servers.md
+          - Clients: docs/reference/clients.md
+          - Adoption: docs/reference/adoption.md
+          - Migration: docs/reference/migration.md
+          - vCluster's pods: docs/reference/vcluster.md
+          - A control plane: docs/reference/control-plane.md
+          - Backup: docs/reference/backup.md
+          - Stores: docs/reference/stores.md
+          - Restore: docs/reference/restore.md
+          - Partial restore: docs/reference/partial-restore.md
+          - docs/reference/etcd-releases.md
+          - docs/reference/older-formats.md
+      - About Quorate:
+          - docs/performance.md
+          - docs/security.md
+          - Report a vulnerability: SECURITY.md
+          - docs/compatibility.md
+          - docs/glossary.md
+          - CHANGELOG.md
   - How it works:
       - docs/how-it-works/healing.md
       - docs/how-it-works/readiness.md
