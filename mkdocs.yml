@@ -8,7 +8,8 @@ hooks: [tools/site_pages.py]
 theme:
   name: material
   font: false  # the site loads nothing from other hosts
-  features: [navigation.tabs, navigation.sections, search.highlight]
+  # toc.integrate gives the text the width of the right column, which the table of `quorate status` needs.
+  features: [navigation.tabs, navigation.sections, toc.integrate, search.highlight]
 
 markdown_extensions:
   - fenced_code
@@ -63,7 +64,7 @@ nav:
           - docs/servers/upgrade.md
           - docs/upgrade-quorate.md
           - docs/certificates.md
-          - docs/kubernetes/operate.md
+          - Scale, resize and remove in Kubernetes: docs/kubernetes/operate.md
       - Back up and restore:
           - docs/local-backup.md
           - docs/servers/backup.md
@@ -88,7 +89,7 @@ nav:
           - docs/runbooks/stolen-key.md
   - Reference:
       - Commands:
-          - docs/reference/commands.md
+          - Conventions and exit codes: docs/reference/commands.md
           - docs/reference/quorate.md
           - docs/reference/kubectl-quorate.md
           - Notes on the plugin: docs/reference/kubectl.md
