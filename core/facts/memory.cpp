@@ -54,8 +54,9 @@ void remember(Remembered& known, const Remembered& reported) {
     if (reported.member_id.value == 0 || reported.epoch < known.epoch) return;
     const bool same = reported.epoch == known.epoch && reported.member_id == known.member_id;
     const LogPosition before = same ? known.position : LogPosition{};
-    known = reported;
-    known.position = std::max(before, reported.position);
+    // A late report of an earlier start must not bring its nonce back: the present start would
+    // then seem to have begun behind a position that the earlier one had reached.
+    if (reported.position >= before) known = reported;
 }
 
 bool serves_beside(const Facts& facts, Ordinal other) {

@@ -153,6 +153,20 @@ TEST(History, AReportThatAnotherHasJustOvertakenShowsNothing) {
     EXPECT_FALSE(has_lost_writes(after_restart_at(examined(), 510, Span{}).facts));
 }
 
+TEST(History, ALateReportOfAnEarlierStartDoesNotMakeTheNextReportARollback) {
+    PeerReported present = first_served_at(3, 510);
+    present.report.boot = 2;
+    present.report.self = {record().epoch, member_id(1), Nonce{81}, {Term{3}, LogIndex{540}}};
+    PeerReported late = first_served_at(3, 400);
+    late.report.self = {record().epoch, member_id(1), Nonce{71}, {Term{3}, LogIndex{500}}};
+    State state = examined();
+    state.facts.peers = {};
+    state.facts.settings.policy.peers_wait = seconds(3);
+    state = after(after(state, present), late);
+    state.now = state.now + minutes(1);
+    EXPECT_FALSE(has_lost_writes(after(state, present).facts));
+}
+
 TEST(History, AVolumeThatIsReadLaterCountsOnlyIfItHoldsMore) {
     State state = stopped();
     probe(state, 0, {});
