@@ -76,6 +76,12 @@ std::vector<Ordinal> Participant::missing() const {
     return silent_in(*acceptor_.accepted, acceptors_in_reach());
 }
 
+bool Participant::quorum_needs(Ordinal replica) const {
+    AcceptorSet others = acceptors_in_reach();
+    std::erase_if(others, [&](const AcceptorName& name) { return name.replica == replica; });
+    return quorum_is_in_reach() && !is_quorum(others, *acceptor_.accepted);
+}
+
 bool Participant::went_back() const {
     return !is_confirmed_ && acceptor_.accepted &&
            is_behind_memory(*acceptor_.accepted, remembered_);

@@ -90,6 +90,8 @@ class Participant {
     bool holds_lease(Fence fence, Instant until) const;
     // The replicas whose acceptors are silent, if the others are no quorum; otherwise empty.
     std::vector<Ordinal> missing() const;
+    // The acceptors in reach are a quorum only with that of this replica.
+    bool quorum_needs(Ordinal replica) const;
     // For a server that does not know this one's key; nullopt: nothing is accepted here.
     std::optional<Message> newest_list() const;
     // The acceptor is a quorum by itself only because its volume went back (note_memory()). No

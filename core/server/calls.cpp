@@ -16,7 +16,14 @@ using enum Rule;
 using consensus::Reception;
 using consensus::Standing;
 
-consensus::OwnSide side_of(const Node& node) { return own_side(agreement_of(node), node.standing); }
+// A majority that includes the sender is no side of its own. The sender may have given up another
+// server, which an unfinished change of the acceptors needed.
+consensus::OwnSide side_of(const Node& node, const consensus::Greeting& from) {
+    Agreement agreement = agreement_of(node);
+    if (agreement.has_majority && agreement.acceptor->accepted->rank.give_ups < from.give_ups)
+        agreement.has_majority = !node.participant->quorum_needs(from.server.replica);
+    return own_side(agreement, node.standing);
+}
 
 bool is_of(const consensus::Greeting& greeting, const OtherServer& other) {
     return greeting.server.replica == other.replica && other.replica.value < limits::replicas_max;
@@ -28,7 +35,7 @@ void see_other_side(Node& node, const std::string& address) {
 }
 
 Reception meet(Node& node, const consensus::Greeting& from, const std::string& seen_at) {
-    const Reception reception = node.contacts.meet(from, seen_at, side_of(node), node.now);
+    const Reception reception = node.contacts.meet(from, seen_at, side_of(node, from), node.now);
     if (reception == Reception::split) {
         node.facts.has_met_a_split = true;
         see_other_side(node, seen_at);
@@ -75,7 +82,7 @@ consensus::Receipt receipt_for(const Node& node, const Called& call, Reception r
 }
 
 Reception reception_by_name(const Node& node, const Called& call) {
-    return reception_of_unlisted(call.batch->from, side_of(node));
+    return reception_of_unlisted(call.batch->from, side_of(node, call.batch->from));
 }
 
 bool is_from_a_stranger(const Node& /*node*/, const Called& call) { return !call.caller; }

@@ -127,7 +127,7 @@ bool Oracles::some_agent_remembers(std::uint8_t o, MemberId id, LogPosition last
 void Oracles::excuse_start(std::uint8_t o, const EtcdData& data) {
     // The agent that knew the newer record may have ended, or been paused or cut off since.
     if (loss_witness_[o] && !can_write_back(*loss_witness_[o])) note_loss_witness(o);
-    const bool is_unseen = no_agent_can_detect(o, data);
+    const bool is_unseen = no_agent_can_detect(o, data) || world_.servers.went_on_alone(o);
     Excuse why = is_unseen ? Excuse::unseen_rollback : Excuse::misled_joiner;
     for (std::uint8_t peer = 0; is_unseen && peer < Network::size; ++peer)
         if (peer != o && remembers(peer, o, data.id, data.last())) why = Excuse::false_reports;

@@ -84,6 +84,10 @@ class Servers : private PartOfWorld {
     // A server that refuses what another has chosen, because that one seems to have gone on alone.
     // That happens when a person brings back volumes of two histories.
     std::optional<std::uint8_t> split_off() const;
+    // Its volume went back to when it was the only acceptor, and no other server could object.
+    bool went_on_alone(std::uint8_t o) const;
+    // The state went back to before the admission of a server that runs.
+    bool some_joined_after_the_state() const;
     // A machine that has met its copy waits for that copy to stay silent: it cannot know which of
     // the two is the original.
     bool some_takes_itself_for_a_copy() const;
@@ -174,6 +178,7 @@ class Servers : private PartOfWorld {
     void choose_a_side();
 
     // servers_truth.cpp
+    bool has_a_majority_of_its_own(std::uint8_t o) const;
     void note_side(std::uint8_t o);
     void note_chosen(std::uint8_t o, const consensus::Proposal& chosen);
     bool goes_on_alone(std::uint8_t o, const consensus::Proposal& chosen) const;

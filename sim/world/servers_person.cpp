@@ -1,5 +1,5 @@
 // What a person does on servers: founds the cluster, lists the servers that are desired, gives up
-// those that are missing, and ends a split as docs/servers/failures.md says.
+// those that are missing, and ends a split as docs/runbooks/split-cluster.md says.
 #include <algorithm>
 #include <utility>
 

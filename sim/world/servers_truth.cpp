@@ -63,6 +63,25 @@ bool Servers::is_behind_a_living_side(const consensus::Proposal& accepted) const
     return false;
 }
 
+bool Servers::has_a_majority_of_its_own(std::uint8_t o) const {
+    const auto& node = machines_[o].node;
+    return node && agreement_of(*node).has_majority &&
+           std::ranges::none_of(newest_.acceptors, [&](const consensus::AcceptorName& name) {
+               return name.replica != Ordinal{o} && node->participant->quorum_needs(name.replica);
+           });
+}
+
+bool Servers::went_on_alone(std::uint8_t o) const {
+    return is_apart(o) &&
+           is_from_before_others_joined(*world_.volumes[o].acceptor->accepted, growth_of(newest_));
+}
+
+bool Servers::some_joined_after_the_state() const {
+    return std::ranges::any_of(machines_, [&](const Machine& machine) {
+        return machine.node && newest_.state.admissions < machine.node->facts.self.admission;
+    });
+}
+
 void Servers::note_side(std::uint8_t o) {
     Volume& volume = world_.volumes[o];
     if (volume.server && volume.acceptor && volume.acceptor->accepted) {
@@ -71,8 +90,7 @@ void Servers::note_side(std::uint8_t o) {
         if (!is_behind_a_living_side(accepted))
             is_apart = false;
         else if (!is_apart && accepted.rank.give_ups < newest_.rank.give_ups)
-            is_apart =
-                is_split_ || (machines_[o].node && agreement_of(*machines_[o].node).has_majority);
+            is_apart = is_split_ || has_a_majority_of_its_own(o);
     }
     world_.cluster.set_apart(o, etcd_is_apart(o));
 }
