@@ -175,6 +175,10 @@ constexpr ExcuseRow excuses[] = {
     {Excuse::continued_history, ExcuseKind::gap, "S8",
      "a rebuild that raises no revision continues a history which had gone back without a witness",
      "with that rebuild"},
+    {Excuse::unlisted_server, ExcuseKind::gap, "L7",
+     "the volumes of all acceptors are put back to before a server was admitted. That server is "
+     "then neither listed nor removed, and parks without a next step that helps",
+     "when a person lets that server leave alone and join again"},
 };
 // clang-format on
 

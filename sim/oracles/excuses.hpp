@@ -56,6 +56,7 @@ enum class Excuse : std::uint8_t {
     lease_of_other_side,
     cancelled_rebuild,
     continued_history,
+    unlisted_server,
     count_,
 };
 inline constexpr auto excuses_count = static_cast<std::size_t>(Excuse::count_);

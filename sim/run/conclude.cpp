@@ -408,7 +408,10 @@ std::string follow_next_steps(World& world) {
         oracles.excused(Excuse::two_histories, "L7", oracles.went_back_unaware()) ||
         oracles.excused(Excuse::cancelled_rebuild, "L7",
                         world.config.has_tiebreak && done.contains("volumes back") &&
-                            was_rebuilt_without_an_order(world)))
+                            was_rebuilt_without_an_order(world)) ||
+        oracles.excused(Excuse::unlisted_server, "L7",
+                        done.contains("volumes back") && world.cluster.able_leader() &&
+                            world.servers.some_joined_after_the_state()))
         return {};
     return (done.empty() ? "none is available" : done + " left the cluster parked") + ": " +
            *parked;
