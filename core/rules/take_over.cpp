@@ -87,14 +87,18 @@ std::optional<ClusterRecord> record_after_give_up(const State& state) {
     return record;
 }
 
+bool has_stopped_for_rebuild(const Facts& facts, Ordinal replica) {
+    const auto reach = reported_reach(facts, replica);
+    return reach && reach->voters.empty() && reach->last <= facts.record->rebuild->position;
+}
+
 LogIndex bump_of_rebuild(const State& state) {
     const Facts& facts = state.facts;
     const ClusterRecord& record = *facts.record;
     const Rebuild& order = *record.rebuild;
     const auto may_hold_more = [&](const auto& replica) {
-        if (replica.first == order.survivor || !replica.second.surviving) return false;
-        const auto reach = reported_reach(facts, replica.first);
-        return !reach || !reach->voters.empty() || order.position < reach->last;
+        return replica.first != order.survivor && replica.second.surviving &&
+               !has_stopped_for_rebuild(facts, replica.first);
     };
     if (order.bump != LogIndex{} || record.stage != RecordStage::formed ||
         std::ranges::none_of(record.replicas, may_hold_more))

@@ -21,6 +21,10 @@ ClusterRecord with_reported_survivors(const Facts& facts);
 // neither a site nor a tie-breaker, or the agents have not read their volumes yet.
 std::optional<ClusterRecord> record_after_give_up(const State& state);
 
+// For an order that raises no revision: the etcd of this other survivor has stopped since it gave
+// its evidence, and its volume holds no more than the order keeps.
+bool has_stopped_for_rebuild(const Facts& facts, Ordinal replica);
+
 // How far the survivor raises revisions for the order in the record. The other survivors may have
 // acknowledged further writes until they stopped. If the order raises nothing, each of them must
 // have reported its stopped volume; otherwise revisions are raised after all.

@@ -189,14 +189,19 @@ bool old_epoch_is_silent(const Facts& facts) {
 }
 // The other replicas had time to object. Those that wrote how far they reach may have formed a
 // quorum since, and those that wrote nothing may never have stopped. A quorum that serves takes the
-// order back, which needs time (S3). A replica that a person has given up is not waited for.
+// order back, which needs time (S3). A replica that a person has given up is not waited for,
+// and neither is a survivor of a take-over that has stopped and has nothing to object.
 bool others_had_time(const State& state) {
     const Facts& facts = state.facts;
     const Instant since = std::max(facts.rebuild_seen_at, facts.slept_at);
     if (state.now >= since + facts.settings.policy.survivors_wait) return true;
     const auto& replicas = facts.record->replicas;
+    const bool loses_nothing =
+        facts.record->rebuild->bump == LogIndex{} && facts.record->stage == RecordStage::formed;
     return std::none_of(replicas.begin(), replicas.end(), [&](const auto& other) {
         const ReplicaEntry& entry = other.second;
+        if (loses_nothing && entry.surviving && has_stopped_for_rebuild(facts, other.first))
+            return false;
         return other.first != facts.settings.self && entry.claim == VolumeClaim::holding &&
                !(entry.high_water_final && !entry.surviving) &&
                !(is_given_up(facts, other.first) && state.now >= awake_since(facts));

@@ -166,6 +166,19 @@ TEST(TakeOverByTie, IsCancelledIfAnotherSurvivorDoesNotStop) {
     EXPECT_EQ("X49", answer(turn_replica(agent)));
 }
 
+TEST(TakeOverByTie, BeginsAtOnceWhenTheOtherSurvivorHasStopped) {
+    State agent = stopped();
+    agent.facts.settings.tiebreak = "bucket";
+    agent.facts.record->rebuild = Rebuild{Ordinal{0}, disk().last, {}, "token"};
+    agent.facts.record->replicas[Ordinal{1}].surviving = disk().last;
+    agent.facts.record->given_up = {Ordinal{2}};
+    agent.facts.rebuild_seen_at = agent.now;
+    none_serves(agent, minutes(5));
+    ASSERT_NE("X10", answer(turn_replica(agent)));
+    agent.facts.peers[Ordinal{1}].report.reach = Reach{record().epoch, disk().last};
+    EXPECT_EQ("X10", answer(turn_replica(agent)));
+}
+
 TEST(TakeOverByTie, IsNotCancelledForEntriesThatTheLoserCouldNotCommit) {
     State agent = stopped(1);
     agent.facts.settings.tiebreak = "bucket";
