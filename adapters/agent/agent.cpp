@@ -388,7 +388,8 @@ class Agent {
                 .problems = std::move(problems),
                 .sync_time = health_.sync_time(),
                 .build = config_.release,
-                .tiebreak = tiebreak_report()};
+                .tiebreak = tiebreak_report(),
+                .round_trips = peers_.round_trips()};
     }
 
     // Only a surplus replica gives up its clients, whatever another agent asks.

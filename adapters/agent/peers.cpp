@@ -182,9 +182,12 @@ void Peers::exchange(Ordinal ordinal) {
     if (!target.client) target.client = client_of(config_, ordinal);
     target.under_way = true;
     tasks_.run([this, ordinal, client = target.client, report = std::move(*report)] {
+        const Instant began = clock::since_boot();
         auto answer = client->exchange(report, exchange_deadline);
+        const Span took = clock::since_boot() - began;
         return std::function<void()>(
-            [this, ordinal, reported = report, answer = std::move(answer)] {
+            [this, ordinal, took, reported = report, answer = std::move(answer)] {
+                if (answer) note_round_trip(ordinal, took);
                 answered(ordinal, reported, answer);
             });
     });
@@ -205,6 +208,22 @@ void Peers::answered(Ordinal ordinal, const PeerReport& reported,
     target.reported_at = clock::since_boot();
     keep(ordinal, *answer);
     post_to_core(ordinal, *answer);
+}
+
+void Peers::note_round_trip(Ordinal ordinal, Span took) {
+    constexpr std::size_t kept_max = 6;
+    std::vector<Span>& kept = targets_[ordinal].round_trips;
+    if (kept.size() == kept_max) kept.erase(kept.begin());
+    kept.push_back(took);
+}
+
+// The first exchange also opens the connection, so it is no measure by itself.
+std::vector<RoundTrip> Peers::round_trips() const {
+    std::vector<RoundTrip> shortest;
+    for (const auto& [ordinal, target] : targets_)
+        if (target.round_trips.size() > 1)
+            shortest.push_back({ordinal, std::ranges::min(target.round_trips)});
+    return shortest;
 }
 
 // Keeps only what a peer reports about itself, not what it remembers of other peers.

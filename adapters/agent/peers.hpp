@@ -22,6 +22,7 @@
 #include "adapters/base/loop.hpp"
 #include "adapters/peer/client.hpp"
 #include "adapters/peer/server.hpp"
+#include "adapters/status/agent_status.hpp"
 #include "core/model/observation.hpp"
 #include "core/model/state.hpp"
 
@@ -75,6 +76,9 @@ class Peers {
     void ask_again();
     // Sends the first report since the start as soon as there is one.
     void send_first_report();
+    // For each agent, the shortest of the last exchanges of reports. Others were slowed by more
+    // than the network.
+    std::vector<RoundTrip> round_trips() const;
 
   private:
     struct Target {
@@ -85,6 +89,7 @@ class Peers {
         Instant reported_at;
         std::optional<PeerReport> posted;
         Instant posted_at;
+        std::vector<Span> round_trips;  // the oldest first
         bool under_way = false;
     };
 
@@ -93,6 +98,7 @@ class Peers {
     bool due(Ordinal ordinal, const Target& target) const;
     void exchange(Ordinal ordinal);
     void answered(Ordinal ordinal, const PeerReport& reported, const Result<PeerReport>& answer);
+    void note_round_trip(Ordinal ordinal, Span took);
     void keep(Ordinal from, const PeerReport& report);
     void post_to_core(Ordinal from, const PeerReport& report);
     void doubt(const char* why, const std::string& what);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "adapters/base/word_for.hpp"
+#include "adapters/status/sites.hpp"
 #include "adapters/status/tiebreak.hpp"
 #include "core/rules/slow_disks.hpp"
 
@@ -80,6 +81,30 @@ void judge_replica(const ClusterStatus& status, const MemberReport& member, Chec
                                    "give etcd a faster disk of its own"});
 }
 
+// False: the voters are not known to be in several sites.
+bool judge_sites(const ClusterStatus& status, Checkup& result) {
+    const std::vector<agent::SiteReport> sites = agent::sites_of(status);
+    if (const std::string unplaced = agent::voters_without_site(status); !unplaced.empty()) {
+        if (!sites.empty())
+            result.unchecked.push_back({"site", "no site is known of " + unplaced,
+                                        "give each replica a site; see docs/sites.md"});
+        return false;
+    }
+    if (sites.size() < 2) return false;
+    const auto& worst = *std::ranges::max_element(sites, {}, &agent::SiteReport::if_lost);
+    const bool has_tiebreak = !agent::render_tiebreak(status).empty();
+    if (worst.if_lost == SiteLoss::nothing || (worst.if_lost == SiteLoss::stop && has_tiebreak))
+        return true;
+    std::string step = "spread the voters over three sites, so that none has half of them";
+    if (worst.if_lost == SiteLoss::writes)
+        step = "to lose no write, give two sites equally many voters. To go on unattended, " + step;
+    else if (status.prompt.statefulset.empty() && sites.size() == 2)
+        step += ", or set a tie-breaker: " + command(status, "set") + " tiebreak=s3://BUCKET";
+    result.findings.push_back(
+        {"site", "if " + worst.name + " is lost, " + agent::consequence_of(worst.if_lost), step});
+    return true;
+}
+
 std::string about(std::optional<Ordinal> replica, const ClusterStatus& status) {
     const auto member = std::ranges::find(status.members, replica, &MemberReport::ordinal);
     return member == status.members.end() ? "" : member->name + ": ";
@@ -116,8 +141,10 @@ Checkup judge(const ClusterStatus& status) {
     for (const MemberReport& member : status.members)
         judge_replica(status, member, result);
     judge_claims_of(status, result);
-    // A tie-breaker needs an even number.
-    if (agent::render_tiebreak(status).empty())
+    // Equal halves need an even number.
+    const bool has_halves =
+        judge_sites(status, result) && agent::why_no_equal_halves(status).empty();
+    if (!has_halves && agent::render_tiebreak(status).empty())
         judge_voters(agent::desired_of(status).size(), result);
     if (is_off(status.backup))
         result.findings.push_back({"backup",

@@ -89,6 +89,12 @@ struct TiebreakReport {
 };
 
 // What only a replica's own agent knows.
+// The time of a request to the agent of another replica, with its answer.
+struct RoundTrip {
+    Ordinal to = {};
+    Span time = {};
+};
+
 struct AgentReport {
     std::int32_t pid = 0;
     std::optional<std::int32_t> etcd_pid = {};
@@ -118,6 +124,7 @@ struct AgentReport {
     std::vector<WaitingRepair> repairs = {};
     std::string leader_site = {};  // the setting
     std::optional<TiebreakReport> tiebreak = {};
+    std::vector<RoundTrip> round_trips = {};
 };
 
 struct MemberReport {

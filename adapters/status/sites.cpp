@@ -9,6 +9,16 @@
 namespace quorate::agent {
 namespace {
 
+std::optional<Span> round_trip_from_leader(const ClusterStatus& status, Ordinal to) {
+    const auto leader = std::ranges::find_if(status.members, &MemberReport::leader);
+    if (leader == status.members.end() || !leader->agent) return std::nullopt;
+    const std::vector<RoundTrip>& trips = leader->agent->round_trips;
+    const auto trip = std::ranges::find(trips, to, &RoundTrip::to);
+    return trip == trips.end() ? std::nullopt : std::optional(trip->time);
+}
+
+}  // namespace
+
 const char* consequence_of(SiteLoss loss) {
     switch (loss) {
         case SiteLoss::nothing:
@@ -22,8 +32,6 @@ const char* consequence_of(SiteLoss loss) {
     }
     return "only a backup is left";
 }
-
-}  // namespace
 
 bool counts_as_voter(const MemberReport& member) {
     return member.role == Role::voter ||
@@ -41,6 +49,9 @@ std::vector<SiteReport> sites_of(const ClusterStatus& status) {
         ++site.voters;
         if (serves_clients(member)) ++site.serving;
         site.leads = site.leads || member.leader;
+        const auto trip = round_trip_from_leader(status, member.ordinal);
+        if (trip && serves_clients(member))
+            site.from_leader = std::min(*trip, site.from_leader.value_or(*trip));
     }
     for (const OtherMember& other : status.other_members)
         if (other.role != Role::learner) voters.emplace_back();
@@ -51,6 +62,14 @@ std::vector<SiteReport> sites_of(const ClusterStatus& status) {
         sites.push_back(std::move(site));
     }
     return sites;
+}
+
+std::string voters_without_site(const ClusterStatus& status) {
+    std::string names;
+    for (const MemberReport& member : status.members)
+        if (counts_as_voter(member) && member.site.empty())
+            names += (names.empty() ? "" : ", ") + member.name;
+    return names;
 }
 
 std::string leader_site_of(const ClusterStatus& status) {
@@ -71,10 +90,7 @@ std::string render_sites(const ClusterStatus& status) {
     const bool all_serve = std::ranges::all_of(status.members, [](const MemberReport& member) {
         return !counts_as_voter(member) || serves_clients(member);
     });
-    std::string unplaced;
-    for (const MemberReport& member : status.members)
-        if (counts_as_voter(member) && member.site.empty())
-            unplaced += (unplaced.empty() ? "" : ", ") + member.name;
+    const std::string unplaced = voters_without_site(status);
     for (const SiteReport& site : sites) {
         text += std::format("site {}: {} of {} {}{}", site.name, site.serving, site.voters,
                             site.serving == 1 ? "serves" : "serve", site.leads ? ", leads" : "");
@@ -85,6 +101,10 @@ std::string render_sites(const ClusterStatus& status) {
                                     : consequence_of(site.if_lost));
         text += "\n";
     }
+    for (const SiteReport& site : sites)
+        if (site.from_leader && !site.leads)
+            text += std::format("a round trip from the leader to {} takes {} ms\n", site.name,
+                                (site.from_leader->us + 999) / 1000);
     if (!unplaced.empty())
         text += "no site is known of " + unplaced + ", and so not what the loss of a site costs\n";
     return text;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -16,6 +17,7 @@ struct SiteReport {
     std::size_t serving = 0;  // of the voters
     bool leads = false;
     SiteLoss if_lost = SiteLoss::nothing;
+    std::optional<Span> from_leader;  // the shortest round trip to one of its voters
 };
 
 // A member whose role is not known may vote.
@@ -23,6 +25,12 @@ bool counts_as_voter(const MemberReport& member);
 
 // The sites that have a voter, by name.
 std::vector<SiteReport> sites_of(const ClusterStatus& status);
+
+// "writes stop until you take over; no acknowledged write is lost"
+const char* consequence_of(SiteLoss loss);
+
+// The names of the voters without a site, with commas.
+std::string voters_without_site(const ClusterStatus& status);
 
 // The setting `leader_site`, as the first agent reports it that has one.
 std::string leader_site_of(const ClusterStatus& status);

@@ -166,7 +166,8 @@ AgentReport agent_report(const State& state, const StatusExtras& extras) {
         .asks_first = facts.settings.policy.asks_first,
         .repairs = waiting_repairs(state),
         .leader_site = facts.settings.leader_site,
-        .tiebreak = extras.tiebreak};
+        .tiebreak = extras.tiebreak,
+        .round_trips = extras.round_trips};
     if (report.quota != Bytes{}) report.forecast = space_forecast(state);
     if (extras.etcd_pid != 0) report.etcd_pid = extras.etcd_pid;
     if (!extras.certificate.advice.empty()) report.certificate = extras.certificate;

@@ -36,6 +36,7 @@ struct StatusExtras {
     ReplicaEvidence evidence = {};
     std::string build = {};  // AgentReport::build
     std::optional<TiebreakReport> tiebreak = {};
+    std::vector<RoundTrip> round_trips = {};
 };
 
 // nullopt: before its first event the agent knows nothing, not even its addresses.

@@ -203,6 +203,14 @@ struct JsonFields<SpaceForecast> {
 };
 
 template <>
+struct JsonFields<agent::RoundTrip> {
+    static void of(auto& field, auto& x) {
+        field("to_ordinal", x.to);
+        field("time_us", x.time);
+    }
+};
+
+template <>
 struct JsonFields<agent::TiebreakReport> {
     static void of(auto& field, auto& x) {
         field("id", x.id);
@@ -244,6 +252,7 @@ struct JsonFields<agent::AgentReport> {
         field("waiting_repairs", x.repairs);
         field("leader_site", x.leader_site, may_be_missing);
         field("tiebreak", x.tiebreak, may_be_missing);
+        field("round_trips", x.round_trips, may_be_missing);
     }
 };
 
