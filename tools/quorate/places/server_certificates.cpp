@@ -106,6 +106,11 @@ class CaDirectory final : public CaStore {
         if (present(machine::backup_settings_file(layout_, agent::BackupSlot::second)))
             text += "- Revoke those of the second store too, and give new ones with " +
                     remote_.command("backup enable --second") + ".\n";
+        if (const auto tiebreak = agent::TiebreakFiles{layout_.root()}.read();
+            tiebreak && !tiebreak->id.empty())
+            text += "- Revoke the credentials of the tie-breaker's bucket, check that " +
+                    shown_safely(tiebreak->store) + " is yours, and give new credentials with " +
+                    remote_.command("set") + " tiebreak=STORE.\n";
         return text;
     }
 
