@@ -51,6 +51,7 @@ class Cluster:
     """A subclass has `pki`, form(), replace(k), data_of(k) and recover()."""
 
     size = 3
+    answer_s = 0.25
 
     def __init__(self, options, first_machine):
         self.options, self.first_machine = options, first_machine
@@ -116,7 +117,7 @@ class Cluster:
             self.connections[k] = http.client.HTTPSConnection(self.address(k), 2379, context=context)
         connection = self.connections[k]
         # A request that began before a start or an election may never be answered.
-        connection.timeout = 60 if path in ("/v3/kv/deleterange", "/v3/kv/compaction") else 0.25
+        connection.timeout = 60 if path in ("/v3/kv/deleterange", "/v3/kv/compaction") else self.answer_s
         try:
             if connection.sock:
                 connection.sock.settimeout(connection.timeout)
@@ -155,10 +156,10 @@ class Cluster:
         self.settle()
 
     @contextlib.contextmanager
-    def clients(self, mode, at_follower=False):
+    def clients(self, mode, at_follower=False, at=None):
         """Yields a list that afterwards has the beginning and the end of each put. The first writes to the leader,
-        unless `at_follower`."""
-        puts, first = [], self.leader() + at_follower
+        unless `at_follower`, or `at` names a member."""
+        puts, first = [], self.leader() + at_follower if at is None else at
         with tempfile.TemporaryFile() as lines:
             with subprocess.Popen(self.load(mode, first=first), stdin=subprocess.PIPE, stdout=lines) as client:
                 time.sleep(0.5)  # for its connections
@@ -271,6 +272,9 @@ class Servers(Cluster):
     def data_of(self, k):
         return f"{self.dir}/m{k}/replica-{k}/etcd"
 
+    def site_of(self, k):
+        return None
+
     def quorate(self, k, *words):
         done = subprocess.run(self.on(k, [self.options.quorate, *words, "--dir", f"{self.dir}/m{k}"]),
                               capture_output=True, text=True, check=False)
@@ -282,6 +286,7 @@ class Servers(Cluster):
         for k in range(self.size):
             how = ([f"--server=https://{self.address(0)}:2382"] if k else
                    ["--cluster-init", *(f"--set={key}={value}" for key, value in self.settings.items())])
+            how += [f"--site={site}"] if (site := self.site_of(k)) else []
             self.start(k, [self.options.quorate, "server", f"--name=m{k}", f"--dir={self.dir}/m{k}",
                            f"--etcd={self.options.etcd}", "--token=the-token-of-this-benchmark", *how])
             until("the first server", lambda: self.runs(0) and os.path.exists(f"{self.dir}/m0/client.env"))

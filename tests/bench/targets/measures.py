@@ -17,6 +17,7 @@ import numpy
 from . import machine
 from .clusters import ByHand, Servers, encoded, until
 from .pairs import Pair, PairByHand, PairWithTiebreak, bucket
+from .sites import NearServers, TwoSites, elect_last, slow_link
 
 
 @dataclass(frozen=True)
@@ -42,6 +43,7 @@ ROWS = {
     "defragmentation": Row("p99 of puts during a defragmentation", "at rest", "ms", 1.5),
     "puts": Row("puts a second", "bare etcd", "/s", 0.99, is_minimum=True, narrow=0.01),
     "give-up": Row("from `give-up` to the first write", "`--force-new-cluster`", "s", 3),
+    "sites": Row("median put in the main site of 2 + 1, 20 s after the far member was elected", "three near voters", "ms", 1.1),
     "tiebreak": Row("two machines: from the loss of one to the next write",
                     "a script that waits 5 s, and runs `--force-new-cluster`", "s", 1.5),
     "tiebreak-puts": Row("puts a second with a tie-breaker", "without one", "/s", 0.99, is_minimum=True, narrow=0.01),
@@ -195,6 +197,24 @@ def give_up(options):
     yield lambda ours_first: {("give-up", 0): in_order(ours_first, lambda: recovery(Servers), lambda: recovery(ByHand))}
 
 
+def sites(options):
+    """Both clusters get their puts at a near member that does not lead."""
+    def median_ms(cluster):
+        with cluster.clients("trickle", at=int(cluster.leader() == 0)) as puts:
+            time.sleep(4)  # the measured span itself
+        return numpy.median([end - start for start, end in puts]) * 1000
+
+    def series(ours_first):
+        elect_last(ours)
+        elect_last(near)
+        time.sleep(20)  # part of the case
+        return {("sites", 0): in_order(ours_first, lambda: median_ms(ours), lambda: median_ms(near))}
+
+    with slow_link(), TwoSites(options) as ours, NearServers(options) as near:
+        yield series
+        print(ours.quorate(0, "status"), file=sys.stderr)
+
+
 def tiebreak(options):
     def outage(kind):
         with kind(options) as cluster:
@@ -339,5 +359,5 @@ def simulator(options):
 
 
 MEASURES = {"crashes": crashes, "repairs": repairs, "comparisons": comparisons, "care": care, "puts": puts_a_second,
-            "give-up": give_up, "tiebreak": tiebreak,
+            "give-up": give_up, "sites": sites, "tiebreak": tiebreak,
             "idle": idle, "strangers": strangers, "lock-out": lock_out, "simulator": simulator}
