@@ -119,6 +119,8 @@ struct Seen {
         if (status.unresolved) return replica + " cannot be probed: its name does not resolve";
         if (status.machine_is_away)
             return replica + " does not answer, and neither does its server";
+        if (status.published_after != Span{})
+            return replica + " does not answer, although it is a learner whose name is published";
         if (!status.answers) return replica + " does not answer";
         return replica +
                (status.learner  ? " answers as a learner"

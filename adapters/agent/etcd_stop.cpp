@@ -74,9 +74,12 @@ EtcdStop::EtcdStop(Loop& loop, const AgentConfig& config, Members& members)
       kill_timer_(loop),
       settle_timer_(loop) {}
 
-void EtcdStop::begin(process::Child& etcd, const StopEtcd& stop) {
+void EtcdStop::begin(process::Child& etcd, const StopEtcd& stop, const MemberStatus& last) {
     if (std::exchange(etcd_, &etcd) != nullptr) return;
-    tasks_.run([this, stop, number = ++stops_] {
+    ++stops_;
+    // A learner does not lead, and the question would hang at its closed port.
+    if (last.published_after != Span{}) return terminate(stop.grace, false);
+    tasks_.run([this, stop, number = stops_] {
         const bool still_leads = !give_up_leadership(config_, members_, stop.successor);
         return std::function<void()>([this, stop, number, still_leads] {
             if (etcd_ != nullptr && number == stops_) terminate(stop.grace, still_leads);

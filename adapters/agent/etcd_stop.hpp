@@ -30,7 +30,8 @@ class EtcdStop {
     EtcdStop(Loop& loop, const AgentConfig& config, Members& members);
 
     // `etcd` must live until exited() or abandon() is called. A second call changes nothing.
-    void begin(process::Child& etcd, const StopEtcd& stop);
+    // `last`: the newest probe of that etcd.
+    void begin(process::Child& etcd, const StopEtcd& stop, const MemberStatus& last);
     // For a member that is about to be removed: only step 2, and `drained` is called when requests
     // in flight have ended. A watch of the agent keeps etcd voting for 7 s, as the removal may need
     // its vote. If it is not removed by then, etcd exits and is started again. `drained` is not

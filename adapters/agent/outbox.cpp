@@ -549,7 +549,10 @@ void Outbox::stop_etcd(const Command& command, const StopEtcd& stop) {
         hooks_.before_etcd_stops([this, pid = etcd_->pid(), stop] {
             stop_waits_ = false;
             // This etcd may have ended meanwhile, and another one may run.
-            if (etcd_pid() == pid) etcd_stop_.begin(*etcd_, stop);
+            if (etcd_pid() != pid) return;
+            const auto own = prober_.latest().find(config_.self.value);
+            etcd_stop_.begin(*etcd_, stop,
+                             own == prober_.latest().end() ? MemberStatus{} : own->second);
         });
     ended({command.id, Done{}, Nothing{}});
 }

@@ -31,6 +31,29 @@ std::optional<StorageStatus> storage_of(etcd::Client& client, const MemberStatus
     return storage != nullptr ? std::optional(*storage) : std::nullopt;
 }
 
+// etcd publishes its name again when this much time has passed since its start.
+constexpr Span publication_limit = seconds(7);
+
+// A closed client port accepts connections and leaves them hanging, so a call there takes its whole
+// deadline. The peer port answers at once. nullopt: the client port may be open.
+std::optional<MemberStatus> status_while_closed(etcd::Client& client, const std::string& peer_url,
+                                                const MemberStatus& before, Instant started,
+                                                Span deadline) {
+    constexpr Span opens_within = milliseconds(300);
+    const etcd::Publication publication = client.publication_of(peer_url, deadline);
+    if (publication == etcd::Publication::none) return MemberStatus{};
+    if (publication != etcd::Publication::of_learner) return std::nullopt;
+    const Span ran = clock::since_boot() - started;
+    const auto answer = client.reach_client_port(opens_within);
+    const auto* refusal = std::get_if<Refused>(&answer);
+    if (std::holds_alternative<Done>(answer) ||
+        (refusal != nullptr && refusal->refusal != Refusal::not_reachable))
+        return std::nullopt;
+    MemberStatus status;
+    status.published_after = before.published_after == Span{} ? ran : before.published_after;
+    return status;
+}
+
 }  // namespace
 
 Prober::Prober(Loop& loop, Tasks& tasks, Members& members, Settings settings, Post post,
@@ -61,6 +84,7 @@ void Prober::stop() {
 
 void Prober::own_runs(bool runs) {
     own_runs_ = runs;
+    own_runs_since_ = clock::since_boot();
     latest_.erase(settings_.self.value);
     if (const auto own = targets_.find(settings_.self.value); own != targets_.end())
         own->second.unanswered = 0;
@@ -160,9 +184,16 @@ void Prober::ask(Ordinal ordinal) {
     const bool is_short = !own && is_at_rest(ordinal);
     target.short_probes = is_short ? target.short_probes + 1 : 0;
     tasks_.run([this, ordinal, own, is_short, deadline = deadline(), asked = clock::since_boot(),
+                started = own_runs_since_,
                 listed_at = target.posted_list ? std::optional(target.listed_at) : std::nullopt,
                 before = last == latest_.end() ? MemberStatus{} : last->second] {
         auto client = members_.client(ordinal);
+        if (own && !before.answers && asked < started + publication_limit) {
+            const std::string& peer_url = settings_.address_of(ordinal).peer_url;
+            if (auto closed = status_while_closed(*client, peer_url, before, started, deadline))
+                return std::function<void()>(
+                    [this, ordinal, closed] { answered(ordinal, *closed, std::nullopt); });
+        }
         // Both probes share the deadline, so that silence is posted no later for the short one.
         const Span short_deadline{deadline.us / 10};
         const bool is_unchanged = is_short && client->serves_as(before, short_deadline);

@@ -89,6 +89,7 @@ class Prober {
     Names* names_;
     std::function<bool(Ordinal)> machine_is_away_;
     bool own_runs_ = false;
+    Instant own_runs_since_;
     int idle_probes_ = 0;  // in a row, in which this replica's member served and applied nothing
     std::map<std::uint32_t, Target> targets_;
     std::map<std::uint32_t, MemberStatus> latest_;

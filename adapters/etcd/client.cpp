@@ -288,6 +288,13 @@ Answer<Done> Client::reach_peer_port(ClusterId cluster_id, Span deadline,
     return then<Done>(std::move(answer), [](const auto&) { return Done{}; });
 }
 
+Publication Client::publication_of(const std::string& peer_url, Span deadline) {
+    if (!wire_->peer_url) return Publication::unknown;
+    const auto answer = peer_get(*wire_->peer_url, wire_->peer_tls, {"/members", "", {}}, deadline);
+    const auto* reply = std::get_if<PeerReply>(&answer);
+    return reply == nullptr ? Publication::unknown : publication_in(reply->body, peer_url);
+}
+
 Answer<Done> Client::read_as_new_client(Span deadline) {
     return done(linearizable_read(*wire_->link->another(), deadline_after(deadline)));
 }

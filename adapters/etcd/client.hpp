@@ -15,6 +15,7 @@
 #include "adapters/etcd/alarm.hpp"
 #include "adapters/etcd/errors.hpp"
 #include "adapters/etcd/login.hpp"
+#include "adapters/etcd/publication.hpp"
 #include "adapters/etcd/tls.hpp"
 #include "core/base/ids.hpp"
 #include "core/base/instant.hpp"
@@ -106,6 +107,8 @@ class Client {
     Answer<Done> reach_peer_port(ClusterId cluster_id, Span deadline,
                                  const std::vector<std::string>& environment = {},
                                  std::size_t padding = 0);
+    // Asks the peer port about the member that is listed with this peer URL.
+    Publication publication_of(const std::string& peer_url, Span deadline);
 
     // The alarms as this member knows them (no quorum needed). `disarm` needs their member and
     // kind.

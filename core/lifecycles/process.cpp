@@ -29,6 +29,17 @@ bool etcd_serves(const State& state) {
     const ProbeFact* own = state.facts.probes.find(state.facts.settings.self);
     return own != nullptr && healthy(own->status);
 }
+// A snapshot has brought the learner its own publication, so it keeps its client port closed until
+// it publishes again, 7 s after its start (docs/etcd-facts.md#learners). A restart takes about as
+// long as the snapshot did. Only a start on an empty volume is ended, so this cannot repeat.
+bool restart_opens_learner_sooner(const State& state) {
+    constexpr Span snapshot_time_max = seconds(3);
+    const Facts& facts = state.facts;
+    const ProbeFact* own = facts.probes.find(facts.settings.self);
+    return own != nullptr && own->status.published_after != Span{} &&
+           own->status.published_after <= snapshot_time_max &&
+           facts.history.member_id == MemberId{};
+}
 bool etcd_is_due(const State& state) {
     return wants_etcd(state) && state.now >= state.process.retry_at;
 }
@@ -150,6 +161,7 @@ constexpr Rule<ProcessState> rules[] = {
     {P10,  starting,    etcd_is_gone,     wait_longer,     backing_off, "etcd could not be started; waits longer before the next attempt"},
     {P06,  starting,    etcd_is_unwanted, stop_etcd,       draining,    "etcd should no longer run; stops it"},
     {P02,  starting,    etcd_serves,      forget_failures, serving,     "etcd is serving"},
+    {P15,  starting,    restart_opens_learner_sooner, stop_etcd, draining, "the learner has its snapshot, but would keep its client port closed for seconds; restarts etcd"},
     {P13,  serving,     leader_has_crashed, fail_over,     backing_off, "etcd exited while it was the leader; asks a follower to take over at once, and waits before the next start"},
     {P04,  serving,     etcd_is_gone,     note_exit,       backing_off, "etcd exited; waits before the next start"},
     {P07,  serving,     etcd_is_unwanted, stop_etcd,       draining,    "etcd should no longer run; stops it"},

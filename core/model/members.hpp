@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/base/ids.hpp"
+#include "core/base/instant.hpp"
 
 namespace quorate {
 
@@ -44,7 +45,8 @@ struct StorageStatus {
 
 // The result of one probe of a replica's client port.
 struct MemberStatus {
-    // It answered Status. If not, only `unresolved` and `machine_is_away` can be set below.
+    // It answered Status. If not, only `unresolved`, `machine_is_away` and `published_after` can be
+    // set below.
     bool answers = false;
     bool serves = false;  // a linearizable read through this member succeeded in this probe
     MemberId member_id;
@@ -70,6 +72,10 @@ struct MemberStatus {
     bool machine_is_away = false;
     std::optional<StorageStatus> storage = {};  // only of this agent's member, while it serves
     Version storage_version = {};  // the minor release that can read its data; 0: before 3.6
+    // Only of this agent's member, in the first seconds after its start: it is a learner whose name
+    // is published, and its client port is still closed. How long it had run when that was first
+    // seen; zero: that is not so.
+    Span published_after = {};
     bool operator==(const MemberStatus&) const = default;
 };
 

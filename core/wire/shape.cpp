@@ -135,7 +135,8 @@ void describe(Fields<T>&) {}
 void describe(Fields<AgentStarted>& fields) { fields.random(&AgentStarted::entropy); }
 void describe(Fields<CommandEnded>& fields) { fields.from(2, &CommandEnded::outcome); }
 void describe(Fields<MemberStatus>& fields) {
-    fields.absent_when_fresh(&MemberStatus::storage_version);
+    fields.absent_when_fresh(&MemberStatus::storage_version)
+        .absent_when_fresh(&MemberStatus::published_after);
 }
 void describe(Fields<Policy>& fields) {
     fields.once_born(&Policy::high_water_period, 60'000'000)

@@ -500,6 +500,7 @@ Tape draw_tape(const TapeOptions& options) {
     if (options.replicas != 0) tape.replicas = options.replicas;
     tape.policy = draws.chance(33) ? PodManagement::ordered : PodManagement::parallel;
     tape.addresses_change = tape.place == PlaceKind::pods;
+    tape.misses_publications = options.grows || options.has_sites || options.has_tiebreak;
     if (options.is_in_vcluster) {
         tape.policy = PodManagement::parallel;
         tape.pod_grace = seconds(15);
@@ -530,6 +531,7 @@ Config config_of(const Tape& tape) {
     config.adopts = tape.adopts;
     config.owner_removes = tape.owner_removes;
     config.addresses_change = tape.addresses_change;
+    config.misses_publications = tape.misses_publications;
     config.owner_habit = OwnerHabit::tries;
     config.desired = Desired{tape.replicas, tape.policy};
     config.version = tape.version;
@@ -563,6 +565,7 @@ std::string text_of(const Tape& tape, const std::string& claim) {
          << (tape.leader_site.empty() ? "" : "\nleader-site " + tape.leader_site)
          << (tape.has_tiebreak ? "\ntiebreak" : "")
          << (tape.addresses_change ? "\naddresses change" : "")
+         << (tape.misses_publications ? "\npublications early" : "")
          << (tape.idle_after ? "\nidle-after " + text_of(*tape.idle_after) : "")
          << (tape.pod_grace ? "\ngrace " + text_of(*tape.pod_grace) : "") << "\nreplicas "
          << tape.replicas << (tape.policy == PodManagement::ordered ? " ordered\n" : " parallel\n");
@@ -615,6 +618,8 @@ class Reader {
             tape_.leader_site = value;
         else if (words[0] == "addresses" && value == "change")
             tape_.addresses_change = true;
+        else if (words[0] == "publications" && value == "early")
+            tape_.misses_publications = true;
         else if (words[0] == "idle-after" && parse_span(value))
             tape_.idle_after = parse_span(value);
         else if (words[0] == "grace" && parse_span(value))

@@ -31,8 +31,9 @@ struct Tape {
     bool has_tiebreak = false;
     bool addresses_change =
         false;  // with each start, which etcd may take badly (Cluster::connected)
-    std::optional<Span> idle_after;  // Config::idle_after
-    std::optional<Span> pod_grace;   // Config::pod_grace
+    bool misses_publications = false;  // Config::misses_publications
+    std::optional<Span> idle_after;    // Config::idle_after
+    std::optional<Span> pod_grace;     // Config::pod_grace
     Span faults_end;
     bool approves = true;           // an operator approves the rebuild of a parked cluster
     std::vector<Episode> episodes;  // by time; first those that wait for a command

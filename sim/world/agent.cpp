@@ -401,6 +401,9 @@ void Agent::probe() {
         if (!status.answers && o != self_) status.unresolved = !world_.names.answers(self_, o);
         if (!status.answers && o != self_ && !world_.has_host())
             status.machine_is_away = !world_.agents[o]->alive() || !world_.network.linked(self_, o);
+        if (const Process& etcd = world_.cluster.process(o);
+            o == self_ && etcd.up() && !etcd.frozen && etcd.missed_publication && !etcd.ready)
+            status.published_after = seconds(1);
         if (o == self_ && status.serves && !status.refuses_agents) status.storage = storage();
         if (const auto& record = state().facts.record; o == self_ && status.serves &&
                                                        runs_backup_ && record &&

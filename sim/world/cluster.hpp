@@ -77,6 +77,7 @@ struct Process {
     // The index of the snapshot by which this start joined: until it has applied a later entry, it
     // refuses every request, its own as well (docs/etcd-facts.md#learners). 0: none.
     std::uint64_t joined_at = 0;
+    bool missed_publication = false;  // that snapshot had it, so the member has not applied it
     std::uint64_t read_up_to = 0;  // the index that linearizable reads through it have waited for
     std::vector<View> conf;
     std::vector<MemberId> removed;
@@ -256,6 +257,7 @@ class Cluster : private Footing {
     void set_leaps(bool leaps) { leaps_ = leaps; }
     // True: a member has a new address after each start, as in a pod.
     void set_addresses_change(bool change) { addresses_change_ = change; }
+    void set_misses_publications(bool misses) { misses_publications_ = misses; }
     // Call this before changing from outside anything that a heartbeat on its way could meet.
     void wake();
 
@@ -387,6 +389,7 @@ class Cluster : private Footing {
     std::vector<Beat> beats_;  // heartbeats on their way
     bool leaps_ = true;
     bool addresses_change_ = false;
+    bool misses_publications_ = false;
     std::vector<std::uint64_t> matches_;  // used in advance_commit; a member to reuse its memory
 };
 

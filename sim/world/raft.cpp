@@ -296,7 +296,12 @@ void Cluster::on_append(const Message& m) {
         reply.index = m.index > d.last_index() ? d.last_index() : m.index - 1;
     } else {
         if (!m.entries.empty() && !can_write(m.to)) return;
-        if (d.log.empty() && m.commit > snapshot_gap) p.joined_at = m.commit;
+        if (d.log.empty() && m.commit > snapshot_gap) {
+            p.joined_at = m.commit;
+            // The race between its publication and the snapshot ends either way.
+            p.missed_publication = misses_publications_ && d.id.value / 2 % 2 == 0;
+            if (p.missed_publication) p.published_at = kernel_.now;
+        }
         std::uint64_t index = m.index;
         for (const LogEntry& entry : m.entries) {
             ++index;

@@ -56,6 +56,7 @@ World::World(Config given)
       retention_(config.volumes) {
     cluster.set_leaps(config.leaps);
     cluster.set_addresses_change(config.addresses_change);
+    cluster.set_misses_publications(config.misses_publications);
     store.desired = config.desired;
     if (!has_host()) {
         store.desired.policy = PodManagement::ordered;  // the first server founds alone

@@ -57,7 +57,8 @@ struct Config {
     bool adopts = false;            // etcd runs without Quorate at first
     bool owner_removes = false;     // in pods: its manager removes a member when the pod ends
     bool addresses_change =
-        false;                 // with each start, which etcd may take badly (Cluster::connected)
+        false;  // with each start, which etcd may take badly (Cluster::connected)
+    bool misses_publications = false;  // Process::missed_publication, for half of the learners
     bool is_attended = false;  // a person approves repairs without being asked (Attendant::tick)
     Span stop_wait = {};       // StopRequested::waits_at_most
     OwnerHabit owner_habit = OwnerHabit::waits;

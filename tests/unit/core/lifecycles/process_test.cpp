@@ -59,6 +59,28 @@ TEST(Process, ALearnerHasStartedOnceItAnswers) {
     EXPECT_EQ("P02 -> serving", moved(turn_process(state)));
 }
 
+State learner_published_after(Span time) {
+    State state = in(starting);
+    state.facts.history = {};
+    probe(state, 0, {});
+    state.facts.probes[Ordinal{0}].status.published_after = time;
+    return state;
+}
+
+TEST(Process, ALearnerThatWaitsForAPublicationInItsSnapshotIsRestarted) {
+    EXPECT_EQ("P15 StopEtcd -> draining", moved(turn_process(learner_published_after(seconds(1)))));
+}
+
+TEST(Process, SuchALearnerIsLeftAloneIfItsSnapshotHasTakenLong) {
+    EXPECT_EQ("none", moved(turn_process(learner_published_after(seconds(4)))));
+}
+
+TEST(Process, SuchALearnerIsLeftAloneIfItHasStartedWithData) {
+    State state = learner_published_after(seconds(1));
+    state.facts.history.member_id = member_id(0);
+    EXPECT_EQ("none", moved(turn_process(state)));
+}
+
 TEST(Process, AnEtcdThatExitsBeforeItServedIsStartedLater) {
     EXPECT_EQ("P03 -> backing_off", moved(turn_process(exited(in(starting)))));
 }
