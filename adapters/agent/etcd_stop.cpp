@@ -77,8 +77,10 @@ EtcdStop::EtcdStop(Loop& loop, const AgentConfig& config, Members& members)
 void EtcdStop::begin(process::Child& etcd, const StopEtcd& stop, const MemberStatus& last) {
     if (std::exchange(etcd_, &etcd) != nullptr) return;
     ++stops_;
-    // A learner does not lead, and the question would hang at its closed port.
-    if (last.published_after != Span{}) return terminate(stop.grace, false);
+    // Neither of these leads, and the question would take its whole deadline: a learner whose port
+    // is closed, and a member without a quorum.
+    const bool has_no_leader = last.answers && !last.serves && last.leader == MemberId{};
+    if (last.published_after != Span{} || has_no_leader) return terminate(stop.grace, false);
     tasks_.run([this, stop, number = stops_] {
         const bool still_leads = !give_up_leadership(config_, members_, stop.successor);
         return std::function<void()>([this, stop, number, still_leads] {
