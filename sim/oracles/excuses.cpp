@@ -27,7 +27,7 @@ constexpr ExcuseRow excuses[] = {
      "the writes that the snapshot of a restore lacks",
      "at once: later writes are owed"},
     {Excuse::missed_restore, ExcuseKind::excuse, "S4 S8",
-     "members may have missed a restore, because it had no quorum or the record was lost: the "
+     "members may not know of a restore, because it had no quorum or the record was lost: the "
      "writes that they take, and the revisions of other clusters when one of them is rebuilt",
      "when the cluster has healed. Writes taken later are forgiven only if data of another "
      "cluster returns"},
