@@ -1,5 +1,5 @@
 # These values have the names that Bitnami's chart etcd gave them, so your file works unchanged.
-# docs/kubernetes/adopt.md lists those that are refused or have no effect.
+# docs/reference/adoption.md lists those that are refused or have no effect.
 
 # All values of Quorate's own chart below this key, such as image, backup and settings, and these:
 quorate:
