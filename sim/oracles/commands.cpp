@@ -21,6 +21,8 @@ bool is_upkeep(const CommandBody& body) {
 // S16: no two commands of an agent have the same number, because answers to an earlier life may
 // still arrive. S21: no agent acts in a hot loop.
 void Oracles::issued(std::uint8_t agent, const Command& command) {
+    if (std::holds_alternative<RebuildEtcd>(command.body))
+        rebuild_issued_at_[agent] = world_.kernel.now;
     const bool is_reused = command.id <= std::exchange(last_issued_[agent], command.id);
     if (is_reused && !excused(Excuse::lost_journal, "S16", last_command_[agent] < command.id))
         report("S16",
@@ -202,8 +204,10 @@ void Oracles::rebuilding(std::uint8_t o, const RebuildEtcd& how) {
     check_rebuild_of_half(o);
     for (std::uint8_t other = 0; other < Network::size; ++other) {
         const EtcdData* old = world_.cluster.data(other);
-        const bool visible = world_.network.linked(o, other) &&
-                             world_.network.linked_since(o, other) + unknowable < world_.kernel.now;
+        // A link that came back while the command was under way was no evidence for the decision.
+        const bool visible =
+            world_.network.linked(o, other) &&
+            world_.network.linked_since(o, other) + unknowable < rebuild_issued_at_[o];
         const Process& p = world_.cluster.process(other);
         if (other == o || old == nullptr || old->cluster != volume.data->cluster || !p.answers())
             continue;

@@ -175,10 +175,15 @@ constexpr ExcuseRow excuses[] = {
     {Excuse::continued_history, ExcuseKind::gap, "S8",
      "a rebuild that raises no revision continues a history which had gone back without a witness",
      "with that rebuild"},
-    {Excuse::unlisted_server, ExcuseKind::gap, "L7",
-     "the volumes of all acceptors are put back to before a server was admitted. That server is "
-     "then neither listed nor removed, and parks without a next step that helps",
+    {Excuse::unlisted_server, ExcuseKind::gap, "L6 L7",
+     "a give-up, or volumes that are put back, take the list of servers back to before a server "
+     "was admitted or became the only one. That server and the others then trust no key of each "
+     "other, or none can list it, and it parks without a next step that helps",
      "when a person lets that server leave alone and join again"},
+    {Excuse::replaced_survivor, ExcuseKind::gap, "L1",
+     "during a take-over by a tie, another replica's volume is mounted at the survivor. The order "
+     "stays, although the other volumes are a quorum again",
+     "when a person follows the next step of that replica"},
 };
 // clang-format on
 

@@ -57,6 +57,7 @@ enum class Excuse : std::uint8_t {
     cancelled_rebuild,
     continued_history,
     unlisted_server,
+    replaced_survivor,
     count_,
 };
 inline constexpr auto excuses_count = static_cast<std::size_t>(Excuse::count_);

@@ -110,6 +110,9 @@ void Peace::watch_scaling() {
         ++findings_.counts.scalings;
         scaling_->changes = 0;
     } else if (scaling_->since + bound_of(scaling_->changes) < world_.kernel.now) {
+        if (findings_.excused(Excuse::unlisted_server, "L6",
+                              world_.servers.some_is_newer_than_the_state()))
+            return scaling_.reset();
         findings_.report("L6", "scaling to " + std::to_string(wanted) + " replicas (" +
                                    std::to_string(scaling_->changes) +
                                    " membership changes) takes longer than " +

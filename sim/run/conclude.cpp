@@ -333,6 +333,10 @@ Conclusion conclude(World& world, Operator person) {
     if (!parked &&
         excused(Excuse::another_history, needed_voter_has_another_history(world, recoverable)))
         return {Ending::gap, "a voter that the quorum needs has another history", after()};
+    if (excused(Excuse::replaced_survivor,
+                world.config.has_tiebreak && recoverable &&
+                    parked.value_or("").contains("the pending rebuild needs this replica's own")))
+        return {Ending::gap, *parked, after()};
     // After a person removed a member, it may not know of that.
     const bool left_by_hand = world.oracles.lasts(world.by_hand_at) && !world.cluster.able_leader();
     // After false reports a replica may park although its volume is whole. A person then decides.
@@ -388,6 +392,14 @@ static bool was_rebuilt_without_an_order(const World& world) {
     });
 }
 
+// `done`: the steps that a person has taken.
+static bool has_an_unlisted_server(const World& world, const std::string& done) {
+    if (world.has_host()) return false;
+    if (world.cluster.able_leader()) return world.servers.some_is_newer_than_the_state();
+    return done.contains("volumes back") &&
+           world.parked().value_or("").contains("can list this machine");
+}
+
 std::string follow_next_steps(World& world) {
     constexpr int enough = 8;
     std::string done;
@@ -409,9 +421,7 @@ std::string follow_next_steps(World& world) {
         oracles.excused(Excuse::cancelled_rebuild, "L7",
                         world.config.has_tiebreak && done.contains("volumes back") &&
                             was_rebuilt_without_an_order(world)) ||
-        oracles.excused(Excuse::unlisted_server, "L7",
-                        done.contains("volumes back") && world.cluster.able_leader() &&
-                            world.servers.some_joined_after_the_state()))
+        oracles.excused(Excuse::unlisted_server, "L7", has_an_unlisted_server(world, done)))
         return {};
     return (done.empty() ? "none is available" : done + " left the cluster parked") + ": " +
            *parked;

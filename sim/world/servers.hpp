@@ -86,8 +86,8 @@ class Servers : private PartOfWorld {
     std::optional<std::uint8_t> split_off() const;
     // Its volume went back to when it was the only acceptor, and no other server could object.
     bool went_on_alone(std::uint8_t o) const;
-    // The state went back to before the admission of a server that runs.
-    bool some_joined_after_the_state() const;
+    // The state went back to before a server that runs was admitted, or became the only one.
+    bool some_is_newer_than_the_state() const;
     // A machine that has met its copy waits for that copy to stay silent: it cannot know which of
     // the two is the original.
     bool some_takes_itself_for_a_copy() const;

@@ -76,9 +76,13 @@ bool Servers::went_on_alone(std::uint8_t o) const {
            is_from_before_others_joined(*world_.volumes[o].acceptor->accepted, growth_of(newest_));
 }
 
-bool Servers::some_joined_after_the_state() const {
+bool Servers::some_is_newer_than_the_state() const {
     return std::ranges::any_of(machines_, [&](const Machine& machine) {
-        return machine.node && newest_.state.admissions < machine.node->facts.self.admission;
+        if (!machine.node) return false;
+        const bool trusts_only_itself = newest_.rank.give_ups > 0 &&
+                                        state_of(*machine.node) == nullptr && machine.last_files &&
+                                        machine.last_files->list.keys.size() == 1;
+        return trusts_only_itself || newest_.state.admissions < machine.node->facts.self.admission;
     });
 }
 
