@@ -1,11 +1,11 @@
 #include "adapters/etcd/publication.hpp"
 
-#include <nlohmann/json.hpp>
+#include "adapters/json/reader.hpp"
 
 namespace quorate::etcd {
 
 Publication publication_in(std::string_view members, std::string_view peer_url) {
-    const auto list = nlohmann::json::parse(members, nullptr, false);
+    const auto list = parse_json(members);
     if (!list.is_array()) return Publication::unknown;
     for (const nlohmann::json& member : list) {
         const auto urls = member.find("peerURLs");

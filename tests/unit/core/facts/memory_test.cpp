@@ -473,7 +473,7 @@ TEST(Remember, KeepsTheHighestPositionOfOneIdentity) {
     reported.nonce = Nonce{5};
     remember(known, reported);
     EXPECT_EQ(known.position.index, LogIndex{500});
-    EXPECT_EQ(known.nonce, Nonce{5});
+    EXPECT_EQ(known.nonce, of_replica_1(500).nonce) << "the start that reached the position";
     remember(known, {});
     EXPECT_EQ(known.member_id, test::member_id(1));
     reported.epoch = Epoch{1};

@@ -175,7 +175,7 @@ TEST(TakeOverByTie, BeginsAtOnceWhenTheOtherSurvivorHasStopped) {
     agent.facts.rebuild_seen_at = agent.now;
     none_serves(agent, minutes(5));
     ASSERT_NE("X10", answer(turn_replica(agent)));
-    agent.facts.peers[Ordinal{1}].report.reach = Reach{record().epoch, disk().last};
+    agent.facts.peers[Ordinal{1}].report.reach = Reach{record().epoch, disk().last, {}};
     EXPECT_EQ("X10", answer(turn_replica(agent)));
 }
 
