@@ -225,6 +225,15 @@ void Oracles::rebuilding(std::uint8_t o, const RebuildEtcd& how) {
     const ClusterId own = founded_as(volume.data->cluster);
     const bool missed_a_restore = restored_unaware_ != ClusterId{} && own != restored_unaware_;
     if (excused(Excuse::missed_restore, "S8", missed_a_restore)) highest_ = highest_of_[own];
+    const auto knows_that_epoch = [&](const Volume& one) {
+        return (one.identity && one.identity->epoch >= how.epoch) ||
+               (one.journal.newest && one.journal.newest->epoch >= how.epoch);
+    };
+    const bool left_no_trace = highest_rebuilt_ >= how.epoch && record_changed_at_ != Instant{} &&
+                               std::ranges::none_of(world_.volumes, knows_that_epoch);
+    highest_rebuilt_ = std::max(highest_rebuilt_, how.epoch);
+    if (excused(Excuse::all_went_back, "S8", first <= highest_.value && left_no_trace))
+        forget_revisions();
     // Without a bump the history stays, so the cluster may begin at its last revision.
     if ((first < highest_.value || (first == highest_.value && how.bump != LogIndex{})) &&
         !excused(Excuse::continued_history, "S8",

@@ -33,7 +33,7 @@ constexpr ExcuseRow excuses[] = {
      "cluster returns"},
     {Excuse::all_went_back, ExcuseKind::excuse, "S5 S8",
      "on servers, the member ids and revisions of a restore or a rebuild, once all volumes are "
-     "from before it",
+     "from before it. In pods, the revisions of a rebuild, once the record is from before it too",
      "at once: later ones count"},
     {Excuse::unseen_rollback, ExcuseKind::excuse, "S3 S4 S5 S6",
      "one start on a volume that went back without a witness, and the writes that this volume "

@@ -281,6 +281,7 @@ class Oracles : private PartOfWorld {
     Instant restored_at_;
     Instant voters_asked_at_;
     std::array<Instant, Network::size> rebuild_issued_at_{};
+    Epoch highest_rebuilt_;
     std::map<std::uint64_t, Instant> removal_issued_;  // by member id
     std::array<Instant, Network::size> store_cut_at_{};
     std::array<bool, Network::size> silent_at_founding_{};  // of a second cluster, by its agent

@@ -149,6 +149,8 @@ void Peace::watch_outage() {
     }
     if (outage_->since + unknowable > world_.kernel.now) return;
     const std::vector<Member> now = members();
+    // A hand-over to the chosen site leaves no leader for a moment. The next one shows any change.
+    if (now.empty() && !world_.config.leader_site.empty()) return;
     if (outage_->members.empty()) outage_->members = now;
     ++findings_.counts.outages;
     if (now == outage_->members) return;

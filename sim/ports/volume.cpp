@@ -92,6 +92,9 @@ void read_db(const EtcdData& data, DiskReport& report) {
     report.consistent_index = LogIndex{data.commit};
     report.members = members_of(data);
     report.marked_as_removed = data.marked_as_removed;
+    // The log of a rebuilt cluster has no agreement here, so a member that has joined it lacks the
+    // version. A take-over still needs the members of that running etcd.
+    if (data.cluster_version == Version{} && report.in_use) report.stores = stores_of(data);
     if (data.cluster_version == Version{}) return;
     report.cluster_version = to_text(data.cluster_version);
     if (data.cluster_version >= Version{3, 6, 0})
