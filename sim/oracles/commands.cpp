@@ -204,15 +204,14 @@ void Oracles::rebuilding(std::uint8_t o, const RebuildEtcd& how) {
     check_rebuild_of_half(o);
     for (std::uint8_t other = 0; other < Network::size; ++other) {
         const EtcdData* old = world_.cluster.data(other);
-        // A link that came back while the command was under way was no evidence for the decision.
-        const bool visible =
-            world_.network.linked(o, other) &&
-            world_.network.linked_since(o, other) + unknowable < rebuild_issued_at_[o];
+        const Instant reached_at = world_.network.linked_since(o, other) + unknowable;
+        const bool visible = world_.network.linked(o, other) && reached_at < world_.kernel.now;
         const Process& p = world_.cluster.process(other);
         if (other == o || old == nullptr || old->cluster != volume.data->cluster || !p.answers())
             continue;
         const bool is_known = visible && p.up_since + unknowable < world_.kernel.now;
-        if (!excused(Excuse::vouched_down, "S3", !is_known))
+        if (!excused(Excuse::vouched_down, "S3", !is_known) &&
+            !excused(Excuse::delayed_rebuild, "S3", rebuild_issued_at_[o] <= reached_at))
             report("S3", name(Ordinal{o}) + " is rebuilt while " + name(Ordinal{other}) +
                              " still runs in the previous epoch");
     }
@@ -232,7 +231,7 @@ void Oracles::rebuilding(std::uint8_t o, const RebuildEtcd& how) {
     const bool left_no_trace = highest_rebuilt_ >= how.epoch && record_changed_at_ != Instant{} &&
                                std::ranges::none_of(world_.volumes, knows_that_epoch);
     highest_rebuilt_ = std::max(highest_rebuilt_, how.epoch);
-    if (excused(Excuse::all_went_back, "S8", first <= highest_.value && left_no_trace))
+    if (excused(Excuse::repeated_rebuild, "S8", first <= highest_.value && left_no_trace))
         forget_revisions();
     // Without a bump the history stays, so the cluster may begin at its last revision.
     if ((first < highest_.value || (first == highest_.value && how.bump != LogIndex{})) &&

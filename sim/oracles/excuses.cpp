@@ -33,7 +33,7 @@ constexpr ExcuseRow excuses[] = {
      "cluster returns"},
     {Excuse::all_went_back, ExcuseKind::excuse, "S5 S8",
      "on servers, the member ids and revisions of a restore or a rebuild, once all volumes are "
-     "from before it. In pods, the revisions of a rebuild, once the record is from before it too",
+     "from before it",
      "at once: later ones count"},
     {Excuse::unseen_rollback, ExcuseKind::excuse, "S3 S4 S5 S6",
      "one start on a volume that went back without a witness, and the writes that this volume "
@@ -184,6 +184,22 @@ constexpr ExcuseRow excuses[] = {
      "during a take-over by a tie, another replica's volume is mounted at the survivor. The order "
      "stays, although the other volumes are a quorum again",
      "when a person follows the next step of that replica"},
+    {Excuse::delayed_rebuild, ExcuseKind::gap, "S3",
+     "a member of the former epoch comes into reach between the decision to rebuild and the "
+     "rebuild itself, and the rebuild goes on",
+     "with that rebuild"},
+    {Excuse::repeated_rebuild, ExcuseKind::gap, "S8",
+     "the record goes back to before a rebuild, and the rebuilt volume is lost. A second rebuild "
+     "may then begin below the revisions of the first",
+     "with that rebuild"},
+    {Excuse::went_back_alone, ExcuseKind::gap, "S4 S5 S6",
+     "a server's volume goes back to when it was the only acceptor, and no other server reaches "
+     "it. Its etcd starts on that volume, although the newest record shows the rollback",
+     "at once: the next start is judged anew"},
+    {Excuse::hand_over_in_outage, ExcuseKind::gap, "L8",
+     "the leader hands over to `leader_site` during an outage of the API, and no member leads "
+     "for a moment",
+     "when a member leads; the members are then compared as before"},
 };
 // clang-format on
 

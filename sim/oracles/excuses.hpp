@@ -58,6 +58,10 @@ enum class Excuse : std::uint8_t {
     continued_history,
     unlisted_server,
     replaced_survivor,
+    delayed_rebuild,
+    repeated_rebuild,
+    went_back_alone,
+    hand_over_in_outage,
     count_,
 };
 inline constexpr auto excuses_count = static_cast<std::size_t>(Excuse::count_);

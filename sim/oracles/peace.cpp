@@ -149,11 +149,11 @@ void Peace::watch_outage() {
     }
     if (outage_->since + unknowable > world_.kernel.now) return;
     const std::vector<Member> now = members();
-    // A hand-over to the chosen site leaves no leader for a moment. The next one shows any change.
-    if (now.empty() && !world_.config.leader_site.empty()) return;
     if (outage_->members.empty()) outage_->members = now;
     ++findings_.counts.outages;
     if (now == outage_->members) return;
+    const bool may_hand_over = now.empty() && !world_.config.leader_site.empty();
+    if (findings_.excused(Excuse::hand_over_in_outage, "L8", may_hand_over)) return;
     findings_.report("L8",
                      "a member was replaced, restarted or otherwise changed although the only "
                      "fault is an API outage");

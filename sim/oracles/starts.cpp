@@ -127,12 +127,16 @@ bool Oracles::some_agent_remembers(std::uint8_t o, MemberId id, LogPosition last
 void Oracles::excuse_start(std::uint8_t o, const EtcdData& data) {
     // The agent that knew the newer record may have ended, or been paused or cut off since.
     if (loss_witness_[o] && !can_write_back(*loss_witness_[o])) note_loss_witness(o);
-    const bool is_unseen = no_agent_can_detect(o, data) || world_.servers.went_on_alone(o);
+    const bool is_unseen = no_agent_can_detect(o, data);
     Excuse why = is_unseen ? Excuse::unseen_rollback : Excuse::misled_joiner;
     for (std::uint8_t peer = 0; is_unseen && peer < Network::size; ++peer)
         if (peer != o && remembers(peer, o, data.id, data.last())) why = Excuse::false_reports;
     same_start_[o] = MemberId{};
-    if (!excused(why, "S5", is_unseen || misled(o, data))) return;
+    if (!excused(why, "S5", is_unseen || misled(o, data))) {
+        why = Excuse::went_back_alone;
+        const bool lacks_entries = data.last() < ran_[data.id.value].reached;
+        if (!excused(why, "S5", lacks_entries && world_.servers.went_on_alone(o))) return;
+    }
     went_back_unaware_at_ = world_.kernel.now;
     started_unaware_[o] = true;
     looks_honest_[o] = true;
