@@ -640,7 +640,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: q-re5efb9627
+  name: q-rc4a4908d5
   namespace: "ns"
   labels:
     app.kubernetes.io/name: quorate
