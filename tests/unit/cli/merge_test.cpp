@@ -290,6 +290,16 @@ TEST(Render, BeginsWithHowManyServeAndMayFail) {
     EXPECT_NE(summary().find("none may fail"), std::string::npos) << "it may still vote";
 }
 
+TEST(Render, SaysWhyAClusterIsDegradedWhileAllServe) {
+    agent::ClusterStatus status = merge(desired(3), answers(3));
+    status.phase = agent::Phase::degraded;
+    status.members[2].ready = false;
+    status.members[2].serves_without_agent = true;
+    const std::string summary = render_summary(status, Colour::none);
+    EXPECT_TRUE(summary.starts_with("degraded: 3 of 3 serve")) << summary;
+    EXPECT_TRUE(summary.contains("; 1 has no agent")) << summary;
+}
+
 TEST(Render, NamesAnOutageBeforeTheQuorumCountsAsLost) {
     agent::ClusterStatus status = merge(desired(3), answers(3));
     status.phase = agent::Phase::degraded;

@@ -74,6 +74,10 @@ std::string service_summary(const agent::ClusterStatus& status) {
 
 std::string risk_summary(const agent::ClusterStatus& status) {
     std::string text;
+    // A member that serves without its agent is why a cluster can be degraded while all serve.
+    if (const auto alone =
+            std::ranges::count_if(status.members, &MemberReport::serves_without_agent))
+        text += "; " + std::to_string(alone) + (alone == 1 ? " has" : " have") + " no agent";
     if (std::ranges::count(status.problems, Topic::loss, &Finding::topic) > 0)
         text += "; it has lost acknowledged writes";
     if (truth_of(HealthClaim::starts_again, status) == Truth::fails) text += "; a restart may fail";
