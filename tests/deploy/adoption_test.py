@@ -19,7 +19,8 @@ import systemd_test
 from owners_etcd import (CLIENTS_KEYS, DATA, DROP_IN, UNIT, WithOwnersEtcd, as_flags, as_variables, etcd_of,
                          join_token_of, printed_command)
 from release_test import run
-from systemd_test import commands_in, until
+from pages import commands_in
+from systemd_test import until
 
 PATRONI = """scope: pg
 name: n1

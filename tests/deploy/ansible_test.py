@@ -21,7 +21,8 @@ import unittest
 import systemd_test
 from image_test import ROOT
 from release_test import run
-from systemd_test import ADDRESSES, Machine, commands_in, until
+from pages import commands_in
+from systemd_test import ADDRESSES, Machine, until
 
 # Ansible calls this in place of ssh. Its last two arguments are the host and the command.
 ENTER_MACHINE = """#!/bin/bash

@@ -19,7 +19,8 @@ from distributions_test import make_keys
 from image_test import ROOT
 from owners_etcd import etcd_of
 from release_test import run
-from systemd_test import ADDRESSES, WithMachines, commands_in, plan_id_in, until
+from pages import commands_in
+from systemd_test import ADDRESSES, WithMachines, plan_id_in, until
 
 PAGE = "docs/servers/k3s.md"
 DATA = "/var/lib/rancher/k3s"

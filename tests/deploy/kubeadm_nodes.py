@@ -24,7 +24,8 @@ import systemd_test
 from image_test import ROOT, built_etcd
 from owners_etcd import etcd_of
 from release_test import run
-from systemd_test import ADDRESSES, Machine, commands_in, until
+from pages import commands_in
+from systemd_test import ADDRESSES, Machine, until
 
 OLD, NEW = "1.33.4", "1.34.3"
 PAGE = "docs/servers/kubeadm.md"

@@ -16,7 +16,8 @@ import time
 
 from kubeadm_nodes import MANIFEST, NEW, PAGE, PKI, WithKubeadm, main, printed_command
 from owners_etcd import etcd_of
-from systemd_test import ADDRESSES, commands_in, plan_id_in, until
+from pages import commands_in
+from systemd_test import ADDRESSES, plan_id_in, until
 
 KEPT_MANIFEST = "/etc/quorate/kubeadm/etcd.yaml"
 CERTIFICATES = ("etcd/server", "etcd/peer", "etcd/healthcheck-client", "apiserver-etcd-client")

@@ -7,7 +7,8 @@ import subprocess
 
 from image_test import ROOT
 from release_test import run
-from systemd_test import ADDRESSES, WithMachines, commands_in, until
+from pages import commands_in
+from systemd_test import ADDRESSES, WithMachines, until
 
 DATA = "/var/lib/etcd"
 DROP_IN = "/etc/systemd/system/etcd.service.d/zz-quorate.conf"

@@ -24,6 +24,7 @@ import time
 import unittest
 
 from image_test import QUORATE, ROOT, built_etcd
+from pages import commands_in
 from release_test import BUILD, run
 
 ADDRESSES = {name: f"10.77.0.{number}" for number, name in enumerate("abcd", start=1)}
@@ -37,13 +38,6 @@ def until(what, condition):
             raise AssertionError(f"waited in vain for {what}")
         time.sleep(0.2)  # the poll period
     return found
-
-
-def commands_in(page, heading):
-    """The first block of commands after this text, without comments."""
-    text = (ROOT / page).read_text().split(heading, 1)[1]
-    block = re.search(r"\n\n((?:    .*\n)+)", text).group(1)
-    return [line.split("  #")[0].strip() for line in block.replace("\\\n", "").splitlines()]
 
 
 def plan_id_in(printed):

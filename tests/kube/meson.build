@@ -117,3 +117,8 @@ kube_upgrade = executable('kube_upgrade',
 test('kube-upgrade', find_program(source_root / 'tools/e2e-kube'), args: 'test', suite: ['kube', 'long', 'upgrade'],
   env: {'QUORATE_BINARY': quorate.full_path(), 'QUORATE_KUBE_CASES': kube_upgrade.full_path()},
   depends: [quorate, kube_upgrade], is_parallel: false, timeout: 3000)
+
+test('kube-guides', find_program(source_root / 'tools/e2e-kube'), args: 'test', suite: ['kube', 'long'],
+  env: {'QUORATE_BINARY': quorate.full_path(), 'QUORATE_KUBE_CASES': meson.current_source_dir() / 'guides_test.py',
+        'PYTHONDONTWRITEBYTECODE': '1'},
+  depends: quorate, is_parallel: false, timeout: 3000)
