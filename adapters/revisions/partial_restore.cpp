@@ -195,12 +195,6 @@ struct KeyRestorer {
 
 }  // namespace
 
-Result<SavedKeys> read_saved_keys(const std::filesystem::path& db, const KeySelection& selection,
-                                  KubeRoots roots) {
-    return read_saved_keys(
-        db, [&](std::string_view key) { return selects(selection, key); }, std::move(roots));
-}
-
 Result<SavedKeys> read_saved_keys(const std::filesystem::path& db,
                                   const std::function<bool(std::string_view key)>& is_selected,
                                   KubeRoots roots) {

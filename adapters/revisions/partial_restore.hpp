@@ -19,8 +19,6 @@ inline constexpr std::size_t selected_bytes_max = std::size_t{512} << 20;
 
 // `db`: a plain snapshot, with these roots. Refused: it is damaged, or the selection exceeds
 // `selected_bytes_max`.
-Result<SavedKeys> read_saved_keys(const std::filesystem::path& db, const KeySelection& selection,
-                                  KubeRoots roots);
 Result<SavedKeys> read_saved_keys(const std::filesystem::path& db,
                                   const std::function<bool(std::string_view key)>& is_selected,
                                   KubeRoots roots);

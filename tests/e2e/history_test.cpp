@@ -66,10 +66,27 @@ TEST_F(History, LeadsFromAWrongWriteToItsUndoingWithDefaultSettings) {
     EXPECT_THAT(listed.out, ContainsRegex(std::to_string(wrong.value) + " +changed +22 B"));
     EXPECT_THAT(run_printed(listed, "To see the last change").out,
                 HasSubstr("-  \"apple\": 3,\n+  \"apple\": 300,\n"));
-    const Ran planned = run_printed(listed, "To take it back");
+    const Ran planned = run_printed(listed, "To take back revision " + std::to_string(wrong.value));
     EXPECT_THAT(run_printed(planned, "To compare them").out, HasSubstr("-  \"apple\": 300,\n"));
     EXPECT_EQ(run_printed(planned, "To restore them").status, 0);
     EXPECT_EQ(value_of("/shop/prices"), R"({"apple":3,"pear":4})");
+}
+
+TEST_F(History, LeadsToTheUndoingOfAnEarlierRevisionAlone) {
+    start(1);
+    std::vector<etcd::StoredKey> deleted;
+    for (const char* key : {"/app/a", "/app/b", "/app/c"})
+        deleted.push_back({.key = key, .value = "", .modified = cluster->put(key, "good")});
+    const std::string wrong = std::to_string(cluster->put("/app/tmp", "good").value + 1);
+    ASSERT_TRUE(std::get<bool>(cluster->serving_client()->compare_and_erase(deleted, seconds(30))));
+    cluster->put("/app/b", "later");
+    cluster->erase("/app/tmp");
+    const Ran listed = cluster->command({"history", "--revision", wrong});
+    const Ran planned = run_printed(listed, "To take back revision " + wrong);
+    ASSERT_EQ(run_printed(planned, "To restore them").status, 0);
+    const std::vector values{value_of("/app/a"), value_of("/app/b"), value_of("/app/c"),
+                             value_of("/app/tmp")};
+    EXPECT_THAT(values, testing::ElementsAre("good", "later", "good", "absent"));
 }
 
 TEST_F(History, PrintsTheValueOfASecretOnlyWhenAsked) {

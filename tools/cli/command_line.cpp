@@ -387,6 +387,11 @@ Option Option::values(int count) const {
     return *this;
 }
 
+Option Option::repeatable() const {
+    option_->trigger_on_parse();
+    return *this;
+}
+
 Option Option::one_value_each_time() const {
     option_->allow_extra_args(false);
     return *this;

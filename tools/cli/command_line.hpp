@@ -33,6 +33,7 @@ class Option {
     Option existing_directory() const;
     Option values(int count) const;      // for a list: exactly this many
     Option one_value_each_time() const;  // for a list: --set A --set B, not --set A B
+    Option repeatable() const;  // for an option with `take`, which is then called for each value
     // The other options are given by name and must have been added before this one.
     Option excludes(const std::vector<std::string>& others) const;
     Option needs(const std::string& other) const;

@@ -4,6 +4,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "tools/quorate/history/undo.hpp"
 #include "tools/quorate/history/value_text.hpp"
 #include "tools/quorate/history/writes.hpp"
 
@@ -37,6 +38,34 @@ std::vector<std::string> managers_of(const std::vector<std::string>& values) {
     for (const WriteRow& row : writes.rows())
         managers.push_back(row.manager);
     return managers;
+}
+
+backup::KeyWrite deletion_of(std::string_view key, std::int64_t revision) {
+    return {.key = key, .value = "", .revision = Revision{revision}, .deletes = true};
+}
+
+TEST(HistoryUndo, LeavesOutAKeyThatWasWrittenAgain) {
+    RevisionUndo undo(Revision{7});
+    for (const auto& write : {deletion_of("earlier", 6), deletion_of("a", 7), deletion_of("b", 7),
+                              deletion_of("c", 7), deletion_of("later", 8)})
+        undo.add(write);
+    undo.add({.key = "b", .value = "new", .revision = Revision{9}, .creates = true});
+    EXPECT_EQ(undo.options(), " --key a --key c --revision 6");
+    EXPECT_THAT(undo.exceptions(), HasSubstr("Written again since, and so left as it is: 1 key"));
+}
+
+TEST(HistoryUndo, NamesTheCommonPrefixOfALargeDeletion) {
+    RevisionUndo undo(Revision{7});
+    for (std::size_t n = 0; n <= RevisionUndo::named_keys_max; ++n)
+        undo.add(deletion_of("/app/users/" + std::to_string(n), 7));
+    EXPECT_EQ(undo.options(), " --prefix /app/users/ --revision 6");
+}
+
+TEST(HistoryUndo, OffersNoRestoreForARevisionThatOnlyCreates) {
+    RevisionUndo undo(Revision{7});
+    undo.add({.key = "a", .value = "new", .revision = Revision{7}, .creates = true});
+    EXPECT_EQ(undo.options(), "");
+    EXPECT_THAT(undo.exceptions(), HasSubstr("does not delete"));
 }
 
 TEST(HistoryManager, IsTheOneWhoseEntryTheWriteHasChanged) {

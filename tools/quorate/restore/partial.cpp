@@ -46,8 +46,11 @@ const char* selection_option(KeySelection::Kind kind) {
 }
 
 std::string selection_text(const PartialRestoreArguments& arguments) {
+    std::string further;
+    for (const std::string& key : arguments.further_keys)
+        further += " --key " + key_as_word(key);
     return selection_option(arguments.selection->kind) +
-           (" " + key_as_word(arguments.selection->name)) +
+           (" " + key_as_word(arguments.selection->name)) + further +
            (arguments.kube_prefix ? " --kube-prefix " + key_as_word(*arguments.kube_prefix) : "");
 }
 
@@ -190,7 +193,11 @@ Result<FetchedKeys> fetch_keys(const PartialRestoreArguments& arguments, const S
     KeySelection selection = *arguments.selection;
     if (selection.kind == KeySelection::Kind::kube_namespace)
         selection.kube_root = QUORATE_TRY(only_kube_root(roots));
-    auto saved = QUORATE_TRY(as_input(revisions::read_saved_keys(db, selection, std::move(roots))));
+    const auto is_selected = [&](std::string_view key) {
+        return selects(selection, key) || arguments.further_keys.contains(key);
+    };
+    auto saved =
+        QUORATE_TRY(as_input(revisions::read_saved_keys(db, is_selected, std::move(roots))));
     return FetchedKeys{std::move(preview), std::move(saved)};
 }
 
@@ -307,13 +314,16 @@ void add_partial_restore_options(const Verb& verb, PartialRestoreArguments& argu
     const auto add = [&](KeySelection::Kind kind, const std::string& what) {
         const std::function<void(const std::string&)> take = [&arguments,
                                                               kind](const std::string& name) {
-            arguments.selection = KeySelection{kind, name};
+            if (arguments.selection && kind == KeySelection::Kind::key)
+                arguments.further_keys.insert(name);
+            else
+                arguments.selection = KeySelection{kind, name};
         };
         return verb.add_option(
             selection_option(kind), take,
             "restore only " + what + ", while the cluster runs; default: as before the deletion");
     };
-    add(KeySelection::Kind::key, "this key");
+    add(KeySelection::Kind::key, "this key (repeat it for more keys)").repeatable();
     add(KeySelection::Kind::prefix, "the keys with this prefix").excludes({"--key"});
     add(KeySelection::Kind::kube_namespace, "this Kubernetes namespace and its objects")
         .excludes({"--key", "--prefix"});
@@ -375,6 +385,10 @@ Result<PartialRestorePreview> preview_partial_restore(const PartialRestoreArgume
         if (arguments.exact)
             return bad_input("needs a moment: add --at, --revision, --snapshot or --before-delete",
                              "--exact");
+        if (!arguments.further_keys.empty())
+            return bad_input(
+                "several keys need a moment: add --at, --revision, --snapshot or --before-delete",
+                "--key");
         backup::Moment deletion{.deleted_key = selection.name, .deleted_kind = selection.kind};
         if (selection.kind == KeySelection::Kind::kube_namespace)
             deletion.kube_root = QUORATE_TRY(newest_kube_root(arguments, source, folder));
@@ -391,6 +405,14 @@ Result<PartialRestorePreview> preview_partial_restore(const PartialRestoreArgume
     if (saved.selected.empty() && !arguments.exact)
         return bad_input(whole.plan.name + ": has no key for " + selection_text(arguments) +
                          "; check the name, or choose another moment");
+    if (!arguments.further_keys.empty()) {
+        auto named = arguments.further_keys;
+        named.insert(selection.name);
+        for (const std::string& key : named)
+            if (!saved.selected.contains(key))
+                return bad_input(whole.plan.name + ": has no key " + escaped_key(key) +
+                                 "; check the name, or choose another moment");
+    }
     // Consent covers the values that are read next, and no later write.
     const Revision planned_at = member.client->status(ask_deadline).revision;
     if (planned_at == Revision{})
@@ -510,6 +532,8 @@ Result<void> write_selection(const machine::Layout& layout,
         {"--overwrite", arguments.overwrite},
         {"--exact", arguments.exact}};
     if (arguments.kube_prefix) json["--kube-prefix"] = json_of_bytes(*arguments.kube_prefix);
+    for (const std::string& key : arguments.further_keys)
+        json["further_keys"].push_back(json_of_bytes(key));
     return replace_file(selection_file(layout), json_lines(json) + "\n");
 }
 
@@ -523,6 +547,9 @@ Result<PartialRestoreArguments> read_selection(const machine::Layout& layout) {
         PartialRestoreArguments arguments{KeySelection{kind, *name}, json["--overwrite"] == true};
         arguments.kube_prefix = bytes_in_json(json["--kube-prefix"]);
         arguments.exact = json["--exact"] == true;
+        // A key that is damaged here changes the plan id, so `apply` refuses the plan.
+        for (const nlohmann::json& key : json["further_keys"])
+            arguments.further_keys.insert(bytes_in_json(key).value_or(""));
         if (check_partial_restore_options(arguments)) return arguments;
     }
     return refused("is missing or damaged; run quorate restore plan", selection_file(layout));

@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <nlohmann/json_fwd.hpp>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -21,6 +22,7 @@ struct PartialRestoreArguments {
     bool overwrite = false;
     std::optional<std::string> kube_prefix = {};  // nullopt: the only one that the backup has
     bool exact = false;  // the prefix becomes as it was, so later keys are deleted
+    std::set<std::string, std::less<>> further_keys = {};  // of each --key after the first
 };
 
 // A line for each key that differs from its saved value, and the number of the others.

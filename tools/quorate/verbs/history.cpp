@@ -12,6 +12,7 @@
 #include "tools/quorate/distributions.hpp"
 #include "tools/quorate/etcd_access.hpp"
 #include "tools/quorate/history/sources.hpp"
+#include "tools/quorate/history/undo.hpp"
 #include "tools/quorate/history/value_text.hpp"
 #include "tools/quorate/history/writes.hpp"
 #include "tools/quorate/restore/partial.hpp"
@@ -53,9 +54,10 @@ Result<std::pair<Revision, Revision>> compared_revisions(const std::string& text
 Result<void> check_history_arguments(const HistoryArguments& arguments) {
     if (arguments.key && arguments.key->empty())
         return bad_input("is empty; for all keys, leave it out", "KEY");
-    if (!arguments.key && (arguments.revision || arguments.difference))
-        return bad_input("needs one key, as in: history /shop/prices --revision 7",
-                         arguments.revision ? "--revision" : "--diff");
+    if (!arguments.key && (arguments.raw || arguments.difference))
+        return bad_input("needs one key, as in: history /shop/prices " +
+                             std::string(arguments.raw ? "--revision 7 --raw" : "--diff 7"),
+                         arguments.raw ? "--raw" : "--diff");
     if (arguments.raw && ::isatty(STDOUT_FILENO) == 1)
         return bad_input("prints any bytes; send them to a file or a pipe", "--raw");
     if (arguments.raw && arguments.format.name != "text" && !arguments.format.name.empty())
@@ -72,7 +74,9 @@ class HistoryCommand {
         : arguments_(arguments), history_(history) {}
 
     Result<void> run() {
-        if (arguments_.revision) return print_value(Revision{*arguments_.revision});
+        if (arguments_.revision)
+            return arguments_.key ? print_value(Revision{*arguments_.revision})
+                                  : print_writes_of(Revision{*arguments_.revision});
         if (arguments_.difference) return print_difference();
         if (arguments_.top || (!arguments_.key && !arguments_.prefix)) return print_most_written();
         return print_writes();
@@ -111,6 +115,7 @@ class HistoryCommand {
                (arguments_.key      ? " to " + escaped_key(*arguments_.key)
                 : arguments_.prefix ? " under " + escaped_key(*arguments_.prefix)
                                     : "") +
+               (arguments_.revision ? " of revision " + std::to_string(*arguments_.revision) : "") +
                " is known" + (arguments_.since ? " since " + utc_text(since_) : "") + ".\n";
     }
 
@@ -126,7 +131,8 @@ class HistoryCommand {
         QUORATE_TRY(read([&](const backup::KeyWrite& write) { writes.add(write); },
                          [&] { writes.note_gap(); }));
         if (!writes.rows().empty())
-            print(writes.json(), writes.text(!arguments_.key), next_steps(writes));
+            print(writes.json(), writes.text(!arguments_.key),
+                  on_earlier_writes(writes) + next_steps(writes));
         else if (has_longer_keys_)
             print(writes.json(), no_write(),
                   "Other keys begin with it: " + again("--prefix " + key_as_word(*arguments_.key)) +
@@ -134,6 +140,43 @@ class HistoryCommand {
         else
             print(writes.json(), no_write(), "");
         return {};
+    }
+
+    Result<void> print_writes_of(Revision revision) {
+        LastWrites writes(arguments_.limit);
+        RevisionUndo undo(revision);
+        QUORATE_TRY(read([&](const backup::KeyWrite& write) {
+            if (write.revision == revision) writes.add(write);
+            undo.add(write);
+        }));
+        if (writes.rows().empty()) {
+            print(writes.json(), no_write(), "");
+            return {};
+        }
+        const std::string options = can_restore_before(revision) ? undo.options() : "";
+        print(
+            writes.json(), writes.text(true),
+            undo.exceptions() + (options.empty() ? "" : to_take_back(revision, revision, options)));
+        return {};
+    }
+
+    // A restore needs every change since its snapshot, and a single value does not.
+    bool can_restore_before(Revision revision) const {
+        const bool follows_damage = std::ranges::any_of(gaps_, [&](const backup::HistoryGap& gap) {
+            return gap.why == backup::HistoryGap::Why::unreadable && gap.after < revision;
+        });
+        return history_.cluster() != nullptr && !history_.store().empty() && !follows_damage;
+    }
+
+    std::string to_take_back(Revision first, Revision last, const std::string& options) const {
+        const std::string& named = arguments_.source.place;
+        return "To take back " +
+               (first == last ? "revision " : "revisions " + std::to_string(first.value) + " to ") +
+               std::to_string(last.value) + ": " +
+               history_.cluster()->command(
+                   "restore plan" + (named.empty() ? "" : " " + as_word(named)),
+                   options + choice_options()) +
+               "\n";
     }
 
     std::string choice_options() const {
@@ -158,6 +201,12 @@ class HistoryCommand {
                                   : arguments_.program + " history" + options;
     }
 
+    std::string on_earlier_writes(const LastWrites& writes) const {
+        const Revision last = writes.rows().back().write.revision;
+        if (writes.rows().front().write.revision == last || !can_restore_before(last)) return "";
+        return "To take back an earlier revision N: " + again("--revision N") + "\n";
+    }
+
     std::string next_steps(const LastWrites& writes) const {
         const WriteRow& last = writes.rows().back();
         // A command would take a key that begins with a dash for an option.
@@ -174,25 +223,17 @@ class HistoryCommand {
                 ? ""
                 : "To see the last change: " +
                       again(shown + " --diff " + std::to_string(revision.value)) + "\n";
-        const Remote* cluster = history_.cluster();
-        // A restore needs every change since its snapshot, and a single value does not.
-        const bool follows_damage = std::ranges::any_of(gaps_, [&](const backup::HistoryGap& gap) {
-            return gap.why == backup::HistoryGap::Why::unreadable && gap.after < revision;
-        });
-        if (cluster == nullptr || history_.store().empty() || follows_damage)
+        if (!can_restore_before(revision))
             return see +
                    "To get the value before it: " + again(shown + before(revision) + " --raw") +
                    " > value\n";
-        const std::string& named = arguments_.source.place;
         const std::string prefix = arguments_.prefix.value_or("");
-        const std::string what =
-            !prefix.empty() && last.write.deletes
-                ? " --prefix " + key_as_word(prefix) + before(writes.deletions_began())
-                : " --key " + key + before(revision) + (last.write.deletes ? "" : " --overwrite");
-        return see + "To take it back: " +
-               cluster->command("restore plan" + (named.empty() ? "" : " " + as_word(named)),
-                                what + choice_options()) +
-               "\n";
+        if (prefix.empty() || !last.write.deletes)
+            return see + to_take_back(revision, revision,
+                                      " --key " + key + before(revision) +
+                                          (last.write.deletes ? "" : " --overwrite"));
+        const Revision began = writes.deletions_began();
+        return to_take_back(began, revision, " --prefix " + key_as_word(prefix) + before(began));
     }
 
     Result<ValueAt> value_at(Revision revision) const {
@@ -290,8 +331,10 @@ Verb add_history_verb(const Verb& program, const std::shared_ptr<HistoryArgument
         .in_range(1U, history_rows_max)
         .show_default();
     verb.add_flag("--top", arguments->top, "list the keys that are written most").excludes({"key"});
-    verb.add_option("--revision", arguments->revision, "print the key's value at this revision")
-        .excludes({"--since"});
+    verb.add_option("--revision", arguments->revision,
+                    "print the key's value at this revision; without a key, the writes of this "
+                    "revision and how to take them back")
+        .excludes({"--since", "--top"});
     verb.add_flag("--raw", arguments->raw, "print that value byte for byte").needs("--revision");
     verb.add_option("--diff", arguments->difference,
                     "print what this revision changed in the key, or what differs in FROM..TO")
