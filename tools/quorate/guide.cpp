@@ -5,7 +5,8 @@
 namespace quorate::cli {
 namespace {
 
-const std::vector<std::string> awaited_states{"healthy", "steady", "quorum-lost", "parked"};
+const std::vector<std::string> awaited_states{"healthy", "steady", "serving", "quorum-lost",
+                                              "parked"};
 const std::vector<std::string> releases{"3.5", "3.6", "3.7"};
 
 std::vector<std::string> settings() {

@@ -273,6 +273,18 @@ TEST(Await, ALostQuorumStaysLostWhileParked) {
     EXPECT_FALSE(has_come({"steady", std::nullopt}, status));
 }
 
+TEST(Await, AClusterServesWithOneMemberOnceItsRebuildHasEnded) {
+    ClusterStatus status = merge(desired(3), answers(3));
+    for (const std::size_t lost : {1U, 2U})
+        status.members[lost].ready = status.members[lost].serves_without_agent = false;
+    status.phase = agent::Phase::rebuilding;
+    EXPECT_FALSE(has_come({"serving", std::nullopt}, status));
+    status.phase = agent::Phase::degraded;
+    EXPECT_TRUE(has_come({"serving", std::nullopt}, status));
+    status.members[0].ready = false;
+    EXPECT_FALSE(has_come({"serving", std::nullopt}, status));
+}
+
 TEST(Await, TheNumberMustBeTheDesiredOne) {
     const ClusterStatus status = merge(desired(3), answers(3));
     EXPECT_TRUE(has_come({"steady", 3}, status));

@@ -141,6 +141,11 @@ bool has_come(const Awaited& awaited, const ClusterStatus& status) {
     // An agent that still runs, but does not answer, is among the problems.
     if (awaited.state == "paused")
         return status.desired == 0U && status.members.empty() && status.problems.empty();
+    // The members that a rebuild or a restore is about to replace do not count.
+    if (awaited.state == "serving")
+        return status.phase != agent::Phase::rebuilding &&
+               status.phase != agent::Phase::restoring &&
+               std::ranges::any_of(status.members, agent::serves_clients);
     if (awaited.state == "healthy") return is_healthy(status);
     return word_for(status.phase) == awaited.state;
 }

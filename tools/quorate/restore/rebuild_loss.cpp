@@ -68,7 +68,6 @@ RebuildEvidence ask_witnesses(const Remote& target, const RecoveryPlan& plan,
     return {{plan.may_lose, std::nullopt, true, *stored}, text_of(held.error())};
 }
 
-// etcd keeps no time with a write, and the agents do not note when a revision came.
 std::string render_loss(const RebuildEvidence& evidence, const std::string& restore) {
     const RebuildWitnesses& seen = evidence.witnesses;
     const std::string survivor = std::to_string(seen.survivor.value_or(Revision{}).value);
@@ -88,8 +87,7 @@ std::string render_loss(const RebuildEvidence& evidence, const std::string& rest
                    compared;
         case RebuildLoss::possible:
             return lead +
-                   (seen.survivor ? "any after revision " + survivor +
-                                        " may be lost; when that revision was written is unknown\n"
+                   (seen.survivor ? "any after revision " + survivor + " may be lost\n"
                                   : "may be lost if they exist only on lost or unreachable "
                                     "replicas, or if volumes went back\n") +
                    compared;

@@ -160,7 +160,7 @@ std::string render_offer(const agent::RecoveryOffer& offer, const MemberReports&
     text += loss;
     text += plan.every_quorum_survives
                 ? "revision is not raised; clients resume their watches\n"
-                : "revision is raised by: " + std::to_string(plan.bump.value) +
+                : "revision is raised by: at least " + std::to_string(plan.bump.value) +
                       "; watches end, and their clients list again\n";
     if (!offer.gives_up.empty())
         text += "servers that are given up: " + listed(offer.gives_up) +
@@ -303,15 +303,16 @@ Result<Outcome> apply(const RecoverArguments& arguments) {
     const auto replies =
         ask_each(*target, replicas_but(*target, lost), questions::Approve{arguments.token});
     if (!any_answered(replies)) return no_agent_did(*target, replies);
-    std::cout << "approved; " << target->command("wait") << " waits for the rebuild to finish"
-              << std::endl;
+    std::cout << "approved; " << target->command("wait --for serving")
+              << " returns when the cluster serves again" << std::endl;
     for (const Replica& replica : target->replicas()) {
         const auto has_answered = [&](const auto& one) {
             return one.replica.ordinal == replica.ordinal &&
                    (one.answer || one.answer.error().kind == FailureKind::refused);
         };
         if (target->prompt().is_on_server && std::ranges::none_of(replies, has_answered))
-            std::cout << "that waits for " << replica.name << " too; if it is lost for good, run: "
+            std::cout << "the cluster stays degraded without " << replica.name
+                      << "; if it is lost for good, run: "
                       << target->command("server remove " + replica.host) << std::endl;
     }
     // Until the rebuild is ordered, `status` and `wait` would go on asking for an approval.

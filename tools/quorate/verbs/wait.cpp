@@ -32,9 +32,10 @@ Result<void> await_start(const Remote& target, Span timeout) {
 
 Result<void> wait(const WaitArguments& arguments) {
     if (arguments.state != "steady" && arguments.state != "healthy" &&
-        arguments.state != "quorum-lost" && arguments.state != "parked")
+        arguments.state != "serving" && arguments.state != "quorum-lost" &&
+        arguments.state != "parked")
         return bad_input("--for: \"" + arguments.state +
-                         "\" is not healthy, steady, quorum-lost or parked");
+                         "\" is not healthy, steady, serving, quorum-lost or parked");
     Awaited awaited{arguments.state, std::nullopt};
     if (arguments.replicas) {
         QUORATE_TRY(check_replicas(*arguments.replicas));
@@ -53,8 +54,8 @@ void add_wait(const Verb& program, NewLocator new_locator) {
     auto arguments = std::make_shared<WaitArguments>(new_locator);
     const Verb verb = program.add_verb("wait", "waits until the cluster reaches a given state");
     verb.add_option("--for", arguments->state,
-                    "healthy, quorum-lost, parked, or steady: all members serve and nothing "
-                    "changes, but there may be a problem")
+                    "healthy; steady: all members serve and nothing changes, but there may be a "
+                    "problem; serving: at least one member serves; quorum-lost; or parked")
         .show_default();
     verb.add_option("--replicas", arguments->replicas,
                     "also wait until the desired replica count has this value");
