@@ -76,13 +76,15 @@ groups:
             next step: find the cause and the fix: sudo quorate status
       - alert: QuorateAgentDown
         expr: |-
-          min by (job, instance, replica) (quorate_agent_up{job!~".+-headless"}) == 0
+          (min by (job, instance, replica) (quorate_agent_up{job!~".+-headless"}) == 0
+              or max by (job, instance) (up{job!~".+-headless"}) == 0
+                and on (job) count by (job) (quorate_ready{job!~".+-headless"}) < max by (job) (quorate_desired_replicas{job!~".+-headless"}))
             unless on (job) (max by (job) (quorate_maintenance_ends_timestamp_seconds{job!~".+-headless"}) > time() and sum by (job) (quorate_ready{job!~".+-headless"}) >= max by (job) (quorate_desired_replicas{job!~".+-headless"}) - 1)
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: "server {{ $labels.instance }} of cluster {{ $labels.job }}, for at least 5m: the agent does not run or does not answer"
+          summary: "server {{ $labels.instance }} of cluster {{ $labels.job }}, for at least 5m: the server is off, or the agent does not run or does not answer"
           description: |-
             Quorate: leaves a running etcd alone, but cannot restart or repair this replica without its agent
             next step: find the cause and the fix: sudo quorate status

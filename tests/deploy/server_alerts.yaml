@@ -19,6 +19,20 @@ tests:
                 Quorate: keeps the data and waits for you
                 next step: find the cause and the fix: sudo quorate status
 
+  - name: a server that is off is named, unlike a target that is no longer a server
+    interval: 1m
+    input_series:
+      - {series: 'quorate_ready{job="db", instance="a:2381", replica="0"}', values: 1x9}
+      - {series: 'quorate_desired_replicas{job="db", instance="a:2381", replica="0"}', values: 2x9}
+      - {series: 'up{job="db", instance="b:2381"}', values: 0x9}
+      - {series: 'quorate_ready{job="shrunk", instance="c:2381", replica="0"}', values: 1x9}
+      - {series: 'quorate_desired_replicas{job="shrunk", instance="c:2381", replica="0"}', values: 1x9}
+      - {series: 'up{job="shrunk", instance="d:2381"}', values: 0x9}
+    promql_expr_test:
+      - eval_time: 6m
+        expr: count by (instance) (ALERTS{alertstate="firing", alertname="QuorateAgentDown"})
+        exp_samples: [{labels: '{instance="b:2381"}', value: 1}]
+
   - name: a cluster is silent for as long as it has targets, unlike one that was removed, or another program
     interval: 1m
     input_series:

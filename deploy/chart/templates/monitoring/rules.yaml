@@ -150,13 +150,19 @@ spec:
               next step: find the cause and the fix: {{ printf $run "status" }}
         - alert: QuorateAgentDown
           expr: |-
+            {{- if $servers }}
+            (min by ({{ $each }}) (quorate_agent_up{ {{- $of -}} }) == 0
+                or max by (job, instance) (up{ {{- $of -}} }) == 0
+                  and on (job) count{{ $by }}(quorate_ready{ {{- $of -}} }) < max{{ $by }}(quorate_desired_replicas{ {{- $of -}} }))
+            {{- else }}
             min by ({{ $each }}) (quorate_agent_up{ {{- $of -}} }) == 0
+            {{- end }}
               unless {{ $excused }}
           for: 5m
           labels:
             severity: warning
           annotations:
-            summary: "{{ $replica }}, for at least 5m: the agent does not run or does not answer"
+            summary: "{{ $replica }}, for at least 5m: {{ if $servers }}the server is off, or {{ end }}the agent does not run or does not answer"
             description: |-
               Quorate: leaves a running etcd alone, but cannot restart or repair this replica without its agent
               next step: find the cause and the fix: {{ printf $run "status" }}
