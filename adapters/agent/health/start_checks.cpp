@@ -366,9 +366,15 @@ CheckOutcome ProgramsCheck::run(Version running) {
                 to_text(running) + " runs; once it has started, a server without that release " +
                 "may be unable to join",
             {"install it on every server, and run quorate upgrade; or " + install.advice});
+    // A package with another default still has the running release, at another path.
+    const std::string minor = minor_text(running);
+    const bool is_included =
+        has_passed(check_access(config_.etcd.parent_path() / ("etcd-" + minor) / "etcd", X_OK));
     return check_fails(config_.etcd.string() + " is now etcd " + to_text(found_->version) +
                            ", which cannot follow the running " + to_text(running) + ": " + why,
-                       install);
+                       is_included
+                           ? NextStep{"to keep that release, run quorate upgrade --etcd " + minor}
+                           : install);
 }
 
 }  // namespace quorate::agent
