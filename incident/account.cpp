@@ -182,7 +182,11 @@ void Account::note_outcome(const CommandEnded& ended, Instant at) {
         issued.outcome += ": " + unknown->text;
     if (const auto* refused = std::get_if<Refused>(&ended.outcome)) {
         issued.outcome = "refused: " + refused->text;
-        if (entry.kind == Kind::action && !issued.deed.empty()) entry.title += " (refused)";
+        if (entry.kind == Kind::action && !issued.deed.empty())
+            // This refusal is routine after a restart or an election, and would look like a fault.
+            entry.title += refused->refusal == Refusal::unhealthy_cluster
+                               ? " (etcd first wants 5 s of contact with each voter)"
+                               : " (refused)";
         issued.deed.clear();
     }
 }
