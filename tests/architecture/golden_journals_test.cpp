@@ -201,7 +201,7 @@ TEST(Journals, ThereAreSomeAndTheyCoverEveryKindOfChange) {
     // Founding; growing, shrinking and repairing; a complete removal, and an admission by content;
     // a volume whose data was set aside, and one that asked for admission.
     for (const RuleId rule : {RuleId::R04, RuleId::C05, RuleId::C06, RuleId::C07, RuleId::H08,
-                              RuleId::H16, RuleId::H20, RuleId::R12, RuleId::R14})
+                              RuleId::H16, RuleId::H20, RuleId::X25, RuleId::X27})
         EXPECT_TRUE(taken.count(rule)) << rule_name(rule);
 }
 

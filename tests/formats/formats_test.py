@@ -205,6 +205,10 @@ class Opening(WithMachines):
     def test_servers_of_1df5d050(self):
         self.open_servers("1df5d050")
 
+    def test_servers_of_ad985981_keep_their_sites(self):
+        status = self.open_servers("ad985981")[0].must("quorate status")
+        self.assertRegex(status, "site north: 1 of 1 serves.*\nsite south: 2 of 2 serve")
+
     def test_a_server_that_was_silent_in_the_conversion_is_not_trusted_later(self):
         *others, late = self.machines("be063204", "servers", NAMES)
         for server in others:
@@ -220,7 +224,7 @@ class Opening(WithMachines):
         late.await_line("serves: 3 servers")
 
     def test_adopted_members(self):
-        for commit in ("be063204", "1df5d050"):
+        for commit in ("be063204", "1df5d050", "ad985981"):
             with self.subTest(commit):
                 (machine,) = self.machines(commit, "adopted")
                 self.assertEqual(machine.install_package().stderr, "")

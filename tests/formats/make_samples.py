@@ -42,6 +42,13 @@ WantedBy=multi-user.target
 """
 
 
+def library_mounts(program):
+    """The libraries of a newer compiler may be outside /usr, which is all that a machine borrows."""
+    libraries = re.findall(r"=> (/\S+)", subprocess.check_output(["ldd", program], text=True))
+    folders = {pathlib.Path(library).resolve().parent for library in libraries}
+    return [f"--bind-ro={folder}" for folder in folders if not folder.is_relative_to("/usr")]
+
+
 @contextlib.contextmanager
 def booted(names, program):
     with tempfile.TemporaryDirectory() as folder, contextlib.ExitStack() as stack:
@@ -79,13 +86,15 @@ def plan_migration(machine):
 
 def fill_servers(machines):
     first = machines[0]
-    printed = first.must(f"quorate server install --cluster-init {SETTINGS}")
+    site = " --site north" if has(first, "server install", "--site") else ""
+    printed = first.must(f"quorate server install --cluster-init {SETTINGS}{site}")
     for machine in machines:
-        machine.must("install -d -o quorate /srv/store")
+        machine.must("id quorate || useradd --system --user-group quorate; install -d -o quorate /srv/store")
     # With more servers, a folder that they do not share is refused.
     first.must("quorate wait --for steady; quorate backup enable file:///srv/store --keep last=47")
     for other in machines[1:]:
-        other.must(re.search(r"quorate server install .*", printed).group())
+        other.must(re.search(r"quorate server install --server \S+ --token \S+", printed).group()
+                   + site.replace("north", "south"))
     first.must("quorate wait --for steady")
     write_keys(first, ". /var/lib/quorate/client.env; etcdctl")
     first.must("install -d -o quorate /srv/shop; quorate client add shop --to /srv/shop; quorate wait --for steady")
@@ -139,6 +148,7 @@ def main():
                               sys.executable, *sys.argv])
     os.umask(0o022)
     make_network()
+    Machine.options = library_mounts(QUORATE)
     commit = sys.argv[3]
     # One replica is quicker to open, and only this commit's sample must show a choice among volumes.
     replicas = 3 if commit == "be063204" else 1
