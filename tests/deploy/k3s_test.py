@@ -316,7 +316,7 @@ class FromEmbeddedEtcd(WithK3s):
         restart = "systemctl restart k3s; until test -e /run/k3s/serves; do sleep 0.2; done"
         self.assert_refused(self.a, f"quorate migrate apply --approve {plan_id_in(self.a.must(plan))} --then '{restart}'",
                             "accepts writes again")
-        self.a.must(re.search("accepts writes again.*\nto cancel: (.*)", self.a.must("quorate status")).group(1))
+        self.a.must(re.search("accepts writes again(?:.*\n)+?to cancel: (.*)", self.a.must("quorate status")).group(1))
         self.assertNotIn("migration from", self.a.must("quorate status"))
 
 

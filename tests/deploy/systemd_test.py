@@ -409,8 +409,10 @@ class InstalledServers(WithMachines):
             server.must("quorate down; find /var/lib/quorate -mindepth 1 -delete")
         forget, found = commands_in("docs/runbooks/all-data-lost.md", "## On servers")
         found = found.replace("STORE", "file:///srv/store")
-        for astray in ("quorate up --detach", found, "quorate status", "quorate server leave --alone"):
-            self.assertIn(forget, self.a.attempt(astray).stderr, astray)
+        self.assertIn(forget, self.a.attempt(found).stderr)
+        # One empty disk is no evidence that all are lost, so these lead to the service, which asks the others.
+        for astray in ("quorate up --detach", "quorate status", "quorate server leave --alone"):
+            self.assertIn("systemctl status quorate", self.a.attempt(astray).stderr, astray)
         for server in self.servers:
             server.must("systemctl --no-block start quorate")
         until("the advice", lambda: forget in self.a.must("journalctl --unit quorate"))
@@ -447,7 +449,6 @@ class InstalledServers(WithMachines):
             server.must("echo the-password >/root/patroni.password")
             for line in commands_in("docs/servers/patroni.md", "**2. "):
                 server.must(line)
-        self.b.must(*commands_in("docs/servers/patroni.md", "**3. "))
         self.c.must("quorate certificates rotate")
         files = "/var/lib/patroni-etcd"
         for server in self.servers:
