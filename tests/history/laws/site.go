@@ -35,6 +35,9 @@ func prepareHost(o Options) {
 		mkdir "$1"; mount -t tmpfs -o mode=755 laws "$1"; mount --make-shared "$1"
 		mkdir -p "$2/etc" "$2/usr/local/bin" "$2/usr/local/lib"; cd "$2/usr/local"
 		cp "$3" bin/quorate; cp "$4"/etcd "$4"/etcdctl "$4"/etcdutl bin
+		# The libraries of a newer compiler may be outside /usr, which is all that a machine borrows.
+		mkdir lib/gcc; cp $(ldd "$3" | awk '/libstdc\+\+|libgcc_s/ { print $3 }') lib/gcc
+		patchelf --force-rpath --set-rpath /usr/local/lib/gcc bin/quorate
 		cp "$5" lib/etcd-older; cp "$6" lib/etcd-newer
 		test -z "$7" || cp "$7" lib/libshifted_clock.so; chmod -R a+rX .`,
 		o.memory(), o.packages(), must(filepath.Abs(o.quorate)), filepath.Dir(o.releases[1]), o.releases[0],
