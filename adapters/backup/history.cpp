@@ -64,8 +64,9 @@ KeyWrite write_of(const revisions::RecordKey& key, std::string_view record, Inst
 
 class HistoryReader {
   public:
-    HistoryReader(const HistorySources& sources, Instant since, const SeeHistory& see)
-        : sources_(sources), since_(since), see_(see) {}
+    HistoryReader(const HistorySources& sources, Instant since, const SeeHistory& see,
+                  Revision first)
+        : sources_(sources), since_(since), first_(first), see_(see) {}
 
     Result<HistoryEnd> read() {
         if (!sources_.file.empty()) QUORATE_TRY(read_database(sources_.file, {}, false));
@@ -96,6 +97,7 @@ class HistoryReader {
         const bool is_restored =
             older != nullptr && !is_same_timeline(older->snapshot.origin, snapshot.origin);
         if (snapshot.taken_at < since_ ||
+            (snapshot.content.revision < first_ && end_.revision < first_) ||
             (older != nullptr && !is_restored && end_.revision >= snapshot.content.revision))
             return {};
         const Scratch db(scratch_path(sources_.workplace, "history"));
@@ -132,7 +134,7 @@ class HistoryReader {
     Result<void> read_pieces(const Point& stretch) const {
         Revision reached = stretch.snapshot.content.revision;
         for (const Piece& piece : stretch.pieces) {
-            if (piece.complete_at >= since_) break;
+            if (piece.complete_at >= since_ && piece.last >= first_) break;
             reached = piece.last;
         }
         const auto see = [&](const etcd::Change& change, Instant saved_at) {
@@ -181,6 +183,7 @@ class HistoryReader {
 
     const HistorySources& sources_;
     const Instant since_;
+    const Revision first_;
     const SeeHistory& see_;
     HistoryEnd end_;  // of what was read
 };
@@ -294,9 +297,9 @@ Result<bool> watch_member(const ServingMember& member, Revision known, Revision 
     return true;
 }
 
-Result<HistoryEnd> read_history(const HistorySources& sources, Instant since,
-                                const SeeHistory& see) {
-    return HistoryReader(sources, since, see).read();
+Result<HistoryEnd> read_history(const HistorySources& sources, Instant since, const SeeHistory& see,
+                                Revision first) {
+    return HistoryReader(sources, since, see, first).read();
 }
 
 Result<std::optional<KeyValueAt>> value_at(const HistorySources& sources, const std::string& key,

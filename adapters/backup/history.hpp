@@ -65,8 +65,9 @@ struct HistoryEnd {
 
 // Gives the writes in order, without those that are known to be older than `since`. It reads a
 // snapshot only for the time that no saved changes cover. Refused: the private key is missing.
-Result<HistoryEnd> read_history(const HistorySources& sources, Instant since,
-                                const SeeHistory& see);
+// Writes and gaps before the revision `first` may be left out.
+Result<HistoryEnd> read_history(const HistorySources& sources, Instant since, const SeeHistory& see,
+                                Revision first = {});
 
 // Gives the member's changes after `known`, at least up to `until`. False: etcd has compacted some.
 Result<bool> watch_member(const ServingMember& member, Revision known, Revision until,

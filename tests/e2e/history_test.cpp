@@ -21,6 +21,11 @@ struct History : testing::Test {
     void start(int replicas, const Cluster::Words& settings = {}) {
         cluster.emplace(Cluster::Options{.replicas = replicas, .set = settings});
     }
+    // Before the first snapshot, `history` offers no restore.
+    void start_with_defaults() {
+        start(1);
+        await_saved(Revision{1}, cluster->volume(0) / "local-backup");
+    }
     void start_with_store(int replicas) {
         std::filesystem::create_directory(store);
         start(replicas, {"backup_store=" + store});
@@ -59,7 +64,7 @@ struct History : testing::Test {
 };
 
 TEST_F(History, LeadsFromAWrongWriteToItsUndoingWithDefaultSettings) {
-    start(1);
+    start_with_defaults();
     cluster->put("/shop/prices", R"({"apple":3,"pear":4})");
     const Revision wrong = cluster->put("/shop/prices", R"({"apple":300,"pear":4})");
     const Ran listed = cluster->command({"history", "/shop/prices", "--since", "2d"});
@@ -73,20 +78,32 @@ TEST_F(History, LeadsFromAWrongWriteToItsUndoingWithDefaultSettings) {
 }
 
 TEST_F(History, LeadsToTheUndoingOfAnEarlierRevisionAlone) {
-    start(1);
+    start_with_defaults();
     std::vector<etcd::StoredKey> deleted;
-    for (const char* key : {"/app/a", "/app/b", "/app/c"})
+    for (const char* key : {"/app/a", "/app/b", "/app/c", "/app/d"})
         deleted.push_back({.key = key, .value = "", .modified = cluster->put(key, "good")});
     const std::string wrong = std::to_string(cluster->put("/app/tmp", "good").value + 1);
     ASSERT_TRUE(std::get<bool>(cluster->serving_client()->compare_and_erase(deleted, seconds(30))));
     cluster->put("/app/b", "later");
     cluster->erase("/app/tmp");
     const Ran listed = cluster->command({"history", "--revision", wrong});
+    cluster->put("/app/d", "between history and plan");
+    cluster->erase("/app/d");
     const Ran planned = run_printed(listed, "To take back revision " + wrong);
     ASSERT_EQ(run_printed(planned, "To restore them").status, 0);
     const std::vector values{value_of("/app/a"), value_of("/app/b"), value_of("/app/c"),
-                             value_of("/app/tmp")};
-    EXPECT_THAT(values, testing::ElementsAre("good", "later", "good", "absent"));
+                             value_of("/app/d"), value_of("/app/tmp")};
+    EXPECT_THAT(values, testing::ElementsAre("good", "later", "good", "absent", "absent"));
+}
+
+TEST_F(History, LeadsToAPlanThatKeepsAWriteFromAfterTheListing) {
+    start_with_defaults();
+    cluster->put("/app/a", "good");
+    const std::string wrong = std::to_string(cluster->put("/app/a", "wrong").value);
+    const Ran listed = cluster->command({"history", "/app/a"});
+    cluster->put("/app/a", "later");
+    EXPECT_THAT(run_printed(listed, "To take back revision " + wrong).out,
+                testing::AllOf(ContainsRegex("keep +/app/a"), HasSubstr("nothing to restore")));
 }
 
 TEST_F(History, PrintsTheValueOfASecretOnlyWhenAsked) {

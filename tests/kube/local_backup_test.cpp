@@ -7,14 +7,36 @@
 namespace quorate::kube_e2e {
 namespace {
 
-using LocalBackup = Lifecycle;
+struct LocalBackup : Lifecycle {
+    std::string revision_of(Words words) {
+        words.insert(words.end(), {"--write-out", "json"});
+        return Json::parse(cluster().etcdctl(0, std::move(words)))["header"]["revision"].dump();
+    }
+    // Plans a restore with these options, and runs the command that the plan prints.
+    void restore(Words options) {
+        options.insert(options.begin(), {"restore", "plan"});
+        const Ran planned = run(cluster().plugin(options));
+        ASSERT_EQ(planned.status, 0) << planned.err;
+        const std::string start = "kubectl quorate ";
+        const std::size_t from = planned.out.find(start + "restore apply") + start.size();
+        const std::string printed = planned.out.substr(from, planned.out.find('\n', from) - from);
+        const Ran applied = run({"sh", "-c", cluster().plugin({}).front() + " " + printed});
+        ASSERT_EQ(applied.status, 0) << planned.out << applied.err;
+    }
+};
+
+TEST_F(LocalBackup, TakesBackOneRevisionForTheNamedKeys) {
+    install({}).await_steady(3);
+    for (const char* key : {"/a", "/b", "/c", "/d"})
+        cluster().etcdctl(0, {"put", key, "good"});
+    const std::string wrong = revision_of({"del", "--prefix", "/"});
+    cluster().etcdctl(0, {"put", "/b", "later"});
+    restore({"--undo", wrong, "--key", "/a", "--key", "/b", "--key", "/c"});
+    EXPECT_EQ(cluster().etcdctl(0, {"get", "--prefix", "/"}), "/a\ngood\n/b\nlater\n/c\ngood\n");
+}
 
 TEST_F(LocalBackup, BringsADeletedKeyBackAfterACompactionAndTheLossOfTheLeadersClaim) {
     install({}).await_steady(3);
-    const auto revision_of = [&](Words words) {
-        words.insert(words.end(), {"--write-out", "json"});
-        return Json::parse(cluster().etcdctl(0, std::move(words)))["header"]["revision"].dump();
-    };
     const std::string put = revision_of({"put", "key", "precious"});
     const auto has_the_put = [&](const std::string& name) {
         return (name.ends_with(".tail.zst") && name.find("-" + put + ".") != std::string::npos) ||
@@ -33,13 +55,7 @@ TEST_F(LocalBackup, BringsADeletedKeyBackAfterACompactionAndTheLossOfTheLeadersC
     cluster().await_replaced(leader, id);
     cluster().await_steady(3);
 
-    const Ran planned = run(cluster().plugin({"restore", "plan", "--key", "key"}));
-    ASSERT_EQ(planned.status, 0) << planned.err;
-    const std::string start = "kubectl quorate ";
-    const std::size_t from = planned.out.find(start + "restore apply") + start.size();
-    const std::string printed = planned.out.substr(from, planned.out.find('\n', from) - from);
-    const Ran applied = run({"sh", "-c", cluster().plugin({}).front() + " " + printed});
-    ASSERT_EQ(applied.status, 0) << planned.out << applied.err;
+    restore({"--key", "key"});
     EXPECT_EQ(cluster().etcdctl(0, {"get", "key", "--print-value-only"}), "precious\n");
 }
 

@@ -173,6 +173,10 @@ class PartialRestorePlanner {
             return is_newer(present) ? std::optional(KeyAction::keep_newer) : std::nullopt;
         }
         if (has_value) return KeyAction::same;
+        if (options_.undone) {
+            if (present.modified == options_.undone->revision) return std::nullopt;
+            return is_newer(present) ? KeyAction::keep_newer : KeyAction::keep_rewritten;
+        }
         const bool is_new = present.created > options_.planned_at;
         // An interrupted restore has written it, and its controller has updated it since.
         if (is_new && !content.object.uid.empty() && present.object.uid == content.object.uid)
@@ -189,6 +193,8 @@ class PartialRestorePlanner {
         if (left != KeyAction::same && is_kube_heartbeat(roots_.split(key)))
             return {KeyAction::skip_heartbeat};
         if (left) return {*left};
+        if (present == nullptr && options_.undone && !options_.undone->still_deleted.contains(key))
+            return {KeyAction::keep_rewritten};
         // In an exact restore its deletion goes on as it did. Without a terminating namespace, no
         // one would delete the objects in it.
         if (object.is_terminating && !is_exact()) return {KeyAction::skip_terminating};

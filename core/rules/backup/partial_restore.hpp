@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -58,12 +59,20 @@ struct CurrentKeys {
     std::set<std::int64_t> leases = {};  // those of the selected keys that have not ended
 };
 
+// The revision that a restore takes back. A key is written only if this revision wrote it last.
+struct UndoneRevision {
+    Revision revision;
+    // etcd does not say which revision has deleted a key, so the history must show these keys.
+    std::set<std::string, std::less<>> still_deleted = {};
+};
+
 struct PartialRestoreOptions {
     bool overwrite = false;
     Revision planned_at = {};  // consent does not cover what was written after this revision
     // Not empty: the restore is exact, which includes `overwrite`. The saved keys must then be all
     // that the backup has under this prefix.
     std::string exact_prefix = {};
+    std::optional<UndoneRevision> undone = {};  // excludes `overwrite` and an exact restore
     // etcd's defaults are 128 operations and 1.5 MiB for a request.
     std::size_t transaction_keys_max = 100;
     std::size_t transaction_bytes_max = std::size_t{1} << 20;
@@ -77,6 +86,7 @@ enum class KeyAction {
     same,                // it has the saved value
     keep,                // it has another value
     keep_newer,          // it was to be changed, but a client has written it since the plan
+    keep_rewritten,      // it was written or deleted after the revision that is taken back
     skip_heartbeat,      // an old value would say that a program which runs has ended
     skip_lease_ended,    // it would have expired by now
     skip_terminating,    // its deletion had begun when it was saved

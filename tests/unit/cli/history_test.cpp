@@ -44,28 +44,32 @@ backup::KeyWrite deletion_of(std::string_view key, std::int64_t revision) {
     return {.key = key, .value = "", .revision = Revision{revision}, .deletes = true};
 }
 
-TEST(HistoryUndo, LeavesOutAKeyThatWasWrittenAgain) {
+TEST(HistoryUndo, KnowsWhichKeysAreStillDeletedByTheRevision) {
     RevisionUndo undo(Revision{7});
     for (const auto& write : {deletion_of("earlier", 6), deletion_of("a", 7), deletion_of("b", 7),
-                              deletion_of("c", 7), deletion_of("later", 8)})
+                              deletion_of("later", 8)})
         undo.add(write);
     undo.add({.key = "b", .value = "new", .revision = Revision{9}, .creates = true});
-    EXPECT_EQ(undo.options(), " --key a --key c --revision 6");
-    EXPECT_THAT(undo.exceptions(), HasSubstr("Written again since, and so left as it is: 1 key"));
-}
-
-TEST(HistoryUndo, NamesTheCommonPrefixOfALargeDeletion) {
-    RevisionUndo undo(Revision{7});
-    for (std::size_t n = 0; n <= RevisionUndo::named_keys_max; ++n)
-        undo.add(deletion_of("/app/users/" + std::to_string(n), 7));
-    EXPECT_EQ(undo.options(), " --prefix /app/users/ --revision 6");
+    undo.add(deletion_of("b", 10));
+    EXPECT_THAT(undo.replaced(), ElementsAre("a", "b"));
+    EXPECT_THAT(undo.still_deleted(), ElementsAre("a"));
+    EXPECT_THAT(undo.on_later_writes(), HasSubstr("left as it is: 1 key"));
 }
 
 TEST(HistoryUndo, OffersNoRestoreForARevisionThatOnlyCreates) {
     RevisionUndo undo(Revision{7});
     undo.add({.key = "a", .value = "new", .revision = Revision{7}, .creates = true});
-    EXPECT_EQ(undo.options(), "");
-    EXPECT_THAT(undo.exceptions(), HasSubstr("does not delete"));
+    EXPECT_FALSE(undo.takes_back_a_key());
+    EXPECT_THAT(undo.on_created_keys(), HasSubstr("does not delete"));
+}
+
+TEST(HistoryUndo, NeedsEveryWriteFromTheRevisionOn) {
+    const auto is_whole_with_gap = [](std::int64_t after, std::int64_t until) {
+        return is_whole_from(Revision{7}, {{.after = Revision{after}, .until = Revision{until}}});
+    };
+    EXPECT_TRUE(is_whole_with_gap(2, 6));
+    EXPECT_FALSE(is_whole_with_gap(2, 7));
+    EXPECT_FALSE(is_whole_with_gap(9, 0));
 }
 
 TEST(HistoryManager, IsTheOneWhoseEntryTheWriteHasChanged) {

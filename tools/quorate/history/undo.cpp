@@ -3,49 +3,56 @@
 #include <algorithm>
 
 #include "adapters/base/wording.hpp"
-#include "tools/quorate/print/key_text.hpp"
+#include "tools/quorate/history/sources.hpp"
 
 namespace quorate::cli {
 
 void RevisionUndo::add(const backup::KeyWrite& write) {
-    if (write.revision > revision_) written_since_ += keys_.erase(std::string(write.key));
+    if (write.revision > revision_ && replaced_.contains(write.key)) {
+        written_since_.emplace(write.key);
+        still_deleted_.erase(std::string(write.key));
+    }
     if (write.revision != revision_) return;
-    is_in_gap_ = is_in_gap_ || write.is_in_gap;
-    if (write.creates) {
+    if (write.creates)
         ++created_;
-        return;
-    }
-    ++replaced_;
-    has_changes_ = has_changes_ || !write.deletes;
-    if (names_each_key()) keys_.emplace(write.key);
-    if (!common_prefix_) common_prefix_ = write.key;
-    common_prefix_->erase(std::ranges::mismatch(*common_prefix_, write.key).in1,
-                          common_prefix_->end());
+    else
+        replaced_.emplace(write.key);
+    if (write.deletes) still_deleted_.emplace(write.key);
 }
 
-std::string RevisionUndo::options() const {
-    if (is_in_gap_) return "";
-    const std::string before = " --revision " + std::to_string(revision_.value - 1);
-    if (!names_each_key()) {
-        // With --overwrite, a prefix would also take back the later writes to its other keys.
-        const std::string prefix = common_prefix_.value_or("");
-        return has_changes_ || prefix.empty() ? "" : " --prefix " + key_as_word(prefix) + before;
-    }
-    std::string named;
-    for (const std::string& key : keys_)
-        named += " --key " + key_as_word(key);
-    return named.empty() ? "" : named + before + (has_changes_ ? " --overwrite" : "");
+std::string RevisionUndo::on_created_keys() const {
+    if (created_ == 0) return "";
+    return "A restore does not delete what this revision has created: " + render_keys(created_) +
+           ".\n";
 }
 
-std::string RevisionUndo::exceptions() const {
-    std::string text;
-    if (created_ > 0)
-        text +=
-            "A restore does not delete what this revision has created: " + render_keys(created_) +
-            ".\n";
-    if (written_since_ > 0 && names_each_key())
-        text += "Written again since, and so left as it is: " + render_keys(written_since_) + ".\n";
-    return text;
+std::string RevisionUndo::on_later_writes() const {
+    if (written_since_.empty()) return "";
+    return "Written again since, and so left as it is: " + render_keys(written_since_.size()) +
+           ".\n";
+}
+
+bool is_whole_from(Revision revision, const std::vector<backup::HistoryGap>& gaps) {
+    return std::ranges::none_of(gaps, [&](const backup::HistoryGap& gap) {
+        return gap.after >= revision || gap.until >= revision;
+    });
+}
+
+Result<RevisionUndo> read_undo(Revision revision, const Source& source, const ServingMember& member,
+                               const std::filesystem::path& workplace) {
+    const auto history = QUORATE_TRY(OpenHistory::of_store(source, member, workplace));
+    RevisionUndo undo(revision);
+    std::vector<backup::HistoryGap> gaps;
+    const backup::SeeHistory see{[&](const backup::KeyWrite& write) { undo.add(write); },
+                                 [&](const backup::HistoryGap& gap) { gaps.push_back(gap); }};
+    const auto end = backup::read_history(history->sources(), {}, see, revision);
+    if (!end) return unusable(end.error());
+    if (end->is_current && is_whole_from(revision, gaps)) return undo;
+    return failure_of(FailureCause::refusal,
+                      "this backup and the cluster do not show all writes since that revision; "
+                      "instead of --undo, give --key or --prefix with --revision " +
+                          std::to_string(revision.value - 1),
+                      "--undo " + std::to_string(revision.value));
 }
 
 }  // namespace quorate::cli

@@ -70,7 +70,7 @@ class ServerRestores final : public Restores {
         if (const auto earlier = read_restore_plan(layout_);
             earlier && earlier->token != planned.plan.token)
             std::cerr << "this plan replaces the one with the id " << earlier->token << std::endl;
-        if (planned.partial.selection) QUORATE_TRY(write_selection(layout_, planned.partial));
+        if (planned.partial.is_partial()) QUORATE_TRY(write_selection(layout_, planned.partial));
         QUORATE_TRY(write_restore_plan(layout_, planned.plan));
         // Root opens only what a person names, never what a plan in this directory says.
         const Source& source = planned.plan.source;

@@ -19,6 +19,7 @@
 #include "adapters/revisions/partial_restore.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/accept_loss.hpp"
+#include "tools/quorate/history/undo.hpp"
 #include "tools/quorate/print/key_text.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/agents.hpp"
@@ -46,12 +47,15 @@ const char* selection_option(KeySelection::Kind kind) {
 }
 
 std::string selection_text(const PartialRestoreArguments& arguments) {
+    const std::string undo = arguments.undone ? "--undo " + std::to_string(*arguments.undone) : "";
+    if (!arguments.selection) return undo;
     std::string further;
     for (const std::string& key : arguments.further_keys)
         further += " --key " + key_as_word(key);
     return selection_option(arguments.selection->kind) +
            (" " + key_as_word(arguments.selection->name)) + further +
-           (arguments.kube_prefix ? " --kube-prefix " + key_as_word(*arguments.kube_prefix) : "");
+           (arguments.kube_prefix ? " --kube-prefix " + key_as_word(*arguments.kube_prefix) : "") +
+           (undo.empty() ? "" : " " + undo);
 }
 
 struct KeyStepWords {
@@ -77,6 +81,8 @@ KeyStepWords words_of_step(const KeyStep& step) {
             return {"keep", "exists with another value"};
         case KeyAction::keep_newer:
             return {"keep", "was written after the plan was made"};
+        case KeyAction::keep_rewritten:
+            return {"keep", "was written or deleted again after that revision"};
         case KeyAction::skip_heartbeat:
             return {"skip", "an API server or a kubelet renews it"};
         case KeyAction::skip_lease_ended:
@@ -178,11 +184,34 @@ Result<std::string> newest_kube_root(const PartialRestoreArguments& arguments, c
 struct FetchedKeys {
     RestorePreview preview;
     SavedKeys saved;
+    std::optional<RevisionUndo> undo;
 };
 
+// The state before the revision that is taken back. The plan's own command repeats that moment.
+Result<backup::Moment> moment_before(Revision undone, const Source& source,
+                                     const ServingMember& member) {
+    const backup::Moment before{.revision = Revision{undone.value - 1}};
+    if (source.moment != backup::Moment{} && source.moment != before)
+        return bad_input(
+            "chooses the moment itself; leave out --at, --revision and --before-delete", "--undo");
+    if (!has_history(source))
+        return bad_input("needs a continuous backup, and " + source.place +
+                             " has single states; give --key or --prefix instead",
+                         "--undo");
+    const MemberStatus status = member.client->status(ask_deadline);
+    if (status.answers && status.revision < undone)
+        return bad_input(
+            "is later than the cluster's newest revision, " + std::to_string(status.revision.value),
+            "--undo " + std::to_string(undone.value));
+    return before;
+}
+
 Result<FetchedKeys> fetch_keys(const PartialRestoreArguments& arguments, const Source& source,
-                               const fs::path& folder) {
+                               const ServingMember& member, const fs::path& folder) {
     auto preview = QUORATE_TRY(preview_restore(source, nullptr, folder));
+    std::optional<RevisionUndo> undo;
+    if (arguments.undone)
+        undo = QUORATE_TRY(read_undo(Revision{*arguments.undone}, source, member, folder));
     const fs::path db = folder / "snapshot.db";
     KubeRoots roots;
     if (arguments.kube_prefix)  // also one that lies within another, and would not be found
@@ -190,19 +219,25 @@ Result<FetchedKeys> fetch_keys(const PartialRestoreArguments& arguments, const S
             key_of_kube_namespace(kube_root_of_prefix(*arguments.kube_prefix), "kube-system"));
     else
         roots = preview.kube_roots;
-    KeySelection selection = *arguments.selection;
+    KeySelection selection = arguments.selection.value_or(KeySelection{});
     if (selection.kind == KeySelection::Kind::kube_namespace)
         selection.kube_root = QUORATE_TRY(only_kube_root(roots));
     const auto is_selected = [&](std::string_view key) {
-        return selects(selection, key) || arguments.further_keys.contains(key);
+        if (undo && !undo->replaced().contains(key)) return false;
+        return !arguments.selection || selects(selection, key) ||
+               arguments.further_keys.contains(key);
     };
     auto saved =
         QUORATE_TRY(as_input(revisions::read_saved_keys(db, is_selected, std::move(roots))));
-    return FetchedKeys{std::move(preview), std::move(saved)};
+    return FetchedKeys{std::move(preview), std::move(saved), std::move(undo)};
 }
 
-PartialRestoreOptions options_of(const PartialRestoreArguments& arguments, Revision planned_at) {
-    return {arguments.overwrite, planned_at, arguments.exact ? arguments.selection->name : ""};
+PartialRestoreOptions options_of(const PartialRestoreArguments& arguments,
+                                 const FetchedKeys& fetched, Revision planned_at) {
+    PartialRestoreOptions options{arguments.overwrite, planned_at,
+                                  arguments.exact ? arguments.selection->name : ""};
+    if (fetched.undo) options.undone = {Revision{*arguments.undone}, fetched.undo->still_deleted()};
+    return options;
 }
 
 // An exact restore deletes what the saved state lacks, so a state that may be incomplete needs
@@ -327,8 +362,12 @@ void add_partial_restore_options(const Verb& verb, PartialRestoreArguments& argu
     add(KeySelection::Kind::prefix, "the keys with this prefix").excludes({"--key"});
     add(KeySelection::Kind::kube_namespace, "this Kubernetes namespace and its objects")
         .excludes({"--key", "--prefix"});
+    verb.add_option("--undo", arguments.undone,
+                    "take back what this revision changed or deleted, and keep all later writes; "
+                    "one of these three limits the keys");
     verb.add_flag("--overwrite", arguments.overwrite,
-                  "with one of these three: also replace keys that exist with another value");
+                  "with --key, --prefix or --kube-namespace: also replace keys that exist with "
+                  "another value");
     verb.add_flag("--exact", arguments.exact,
                   "with --prefix and a moment: all its keys become as they were; overwrites keys, "
                   "and deletes later ones");
@@ -341,6 +380,14 @@ void add_partial_restore_options(const Verb& verb, PartialRestoreArguments& argu
 
 Result<void> check_partial_restore_options(const PartialRestoreArguments& arguments) {
     const auto& selection = arguments.selection;
+    if (arguments.undone && *arguments.undone < 2)
+        return refused("needs the revision of a write; the command history lists them", "--undo");
+    if (arguments.undone && (arguments.overwrite || arguments.exact))
+        return refused(
+            "keeps later writes, so it excludes --overwrite and --exact; to replace later writes, "
+            "give --revision " +
+                std::to_string(*arguments.undone - 1) + " instead",
+            "--undo");
     if (!selection && arguments.overwrite)
         return refused("needs --key, --prefix or --kube-namespace", "--overwrite");
     if (arguments.exact && (!selection || selection->kind != KeySelection::Kind::prefix))
@@ -370,7 +417,7 @@ Result<void> check_partial_restore_options(const PartialRestoreArguments& argume
 }
 
 std::string partial_restore_options(const PartialRestoreArguments& arguments) {
-    if (!arguments.selection) return {};
+    if (!arguments.is_partial()) return {};
     return " " + selection_text(arguments) + (arguments.overwrite ? " --overwrite" : "") +
            (arguments.exact ? " --exact" : "");
 }
@@ -378,9 +425,11 @@ std::string partial_restore_options(const PartialRestoreArguments& arguments) {
 Result<PartialRestorePreview> preview_partial_restore(const PartialRestoreArguments& arguments,
                                                       Source source, const ServingMember& member,
                                                       const fs::path& folder) {
-    const KeySelection& selection = *arguments.selection;
+    const KeySelection selection = arguments.selection.value_or(KeySelection{});
     source.asker = backup_owner(member);
     source.workplace = folder;
+    if (arguments.undone)
+        source.moment = QUORATE_TRY(moment_before(Revision{*arguments.undone}, source, member));
     if (source.moment == backup::Moment{} && source.name.empty() && has_history(source)) {
         if (arguments.exact)
             return bad_input("needs a moment: add --at, --revision, --snapshot or --before-delete",
@@ -399,13 +448,19 @@ Result<PartialRestorePreview> preview_partial_restore(const PartialRestoreArgume
     // An older state would also delete the keys that were made between it and that time.
     if (arguments.exact) QUORATE_TRY(await_time_in_backup(source, member));
     QUORATE_TRY(check_before_fetch(source));
-    const auto fetched = QUORATE_TRY(fetch_keys(arguments, source, folder));
-    const auto& [whole, saved] = fetched;
+    const auto fetched = QUORATE_TRY(fetch_keys(arguments, source, member, folder));
+    const auto& [whole, saved, undo] = fetched;
     QUORATE_TRY(check_consent_to_deletions(arguments, fetched));
+    if (saved.selected.empty() && undo)
+        return bad_input(
+            std::string("that revision has changed or deleted ") +
+                (arguments.selection ? "none of these keys" : "no key") +
+                ", and a restore does not delete keys; the command history lists the writes",
+            selection_text(arguments));
     if (saved.selected.empty() && !arguments.exact)
         return bad_input(whole.plan.name + ": has no key for " + selection_text(arguments) +
                          "; check the name, or choose another moment");
-    if (!arguments.further_keys.empty()) {
+    if (!arguments.further_keys.empty() && !undo) {
         auto named = arguments.further_keys;
         named.insert(selection.name);
         for (const std::string& key : named)
@@ -418,12 +473,13 @@ Result<PartialRestorePreview> preview_partial_restore(const PartialRestoreArgume
     if (planned_at == Revision{})
         return failure_of(FailureCause::unreachable,
                           member.origin.member + " does not answer; try again");
-    const PartialRestoreOptions options = options_of(arguments, planned_at);
+    const PartialRestoreOptions options = options_of(arguments, fetched, planned_at);
     const auto current = revisions::read_current_keys(*member.client, saved, options.exact_prefix);
     if (!current) return fail_in_cluster(current.error(), "nothing was changed");
     PartialRestorePreview preview{arguments, whole.plan, whole.at, whole.other, {}, planned_at};
     preview.keys = plan_partial_restore(saved, *current, options);
     preview.kube_roots = changed_kube_roots(preview.keys, saved.roots);
+    if (undo) preview.on_created_keys = undo->on_created_keys();
     preview.replaced = replaced_values(preview.keys, saved, *current);
     if (!preview.keys.blocking_namespace.empty())
         return fail_while_terminating(preview.keys.blocking_namespace);
@@ -438,7 +494,7 @@ Result<PartialRestoreOutcome> apply_partial_restore(const PartialRestoreArgument
                                                     const Source& source, const std::string& token,
                                                     const ServingMember& member,
                                                     const fs::path& folder) {
-    const auto fetched = QUORATE_TRY(fetch_keys(arguments, source, folder));
+    const auto fetched = QUORATE_TRY(fetch_keys(arguments, source, member, folder));
     const Revision planned_at = revision_in_token(token);
     if (token != partial_token(arguments, fetched.saved, member.origin, planned_at))
         return failure_of(
@@ -446,8 +502,8 @@ Result<PartialRestoreOutcome> apply_partial_restore(const PartialRestoreArgument
             "the plan id does not match these options, the saved keys and the current "
             "cluster; plan the restore again");
     QUORATE_TRY(check_consent_to_deletions(arguments, fetched));
-    const auto done =
-        revisions::restore_keys(*member.client, fetched.saved, options_of(arguments, planned_at));
+    const auto done = revisions::restore_keys(*member.client, fetched.saved,
+                                              options_of(arguments, fetched, planned_at));
     if (!done)
         return fail_in_cluster(done.error(),
                                "some keys may have been changed; repeat this command to finish");
@@ -469,15 +525,18 @@ Result<void> check_is_complete(const PartialRestoreArguments& arguments,
         FailureCause::refusal,
         "kept " + render_keys(outcome.kept_keys) +
             " that a client wrote after the plan was made; to replace what it wrote, " +
-            (arguments.exact ? "stop it and plan again" : "plan again with --overwrite"));
+            (arguments.exact    ? "stop it and plan again"
+             : arguments.undone ? "plan again with --key, --overwrite and --revision " +
+                                      std::to_string(*arguments.undone - 1)
+                                : "plan again with --overwrite"));
 }
 
 std::string render(const PartialRestorePreview& preview, const std::string& apply) {
     const PartialRestorePlan& keys = preview.keys;
-    std::string text = "will " + render_totals(keys, "restore", "delete") + " from " +
-                       preview.plan.name +
-                       (preview.at == Instant{} ? "" : ", as of " + utc_text(preview.at)) + "\n" +
-                       render_key_steps(keys) + render_replaced_values(preview);
+    std::string text =
+        "will " + render_totals(keys, "restore", "delete") + " from " + preview.plan.name +
+        (preview.at == Instant{} ? "" : ", as of " + utc_text(preview.at)) + "\n" +
+        render_key_steps(keys) + render_replaced_values(preview) + preview.on_created_keys;
     if (!preview.other.value.empty())
         text += "These keys are from another cluster, " + preview.other.value + ".\n";
     const bool keeps_some = count_of(keys, KeyAction::keep) > 0 && !preview.arguments.overwrite;
@@ -527,10 +586,10 @@ bool is_partial_restore(const RestorePlan& plan) {
 
 Result<void> write_selection(const machine::Layout& layout,
                              const PartialRestoreArguments& arguments) {
-    nlohmann::json json = {
-        {selection_option(arguments.selection->kind), json_of_bytes(arguments.selection->name)},
-        {"--overwrite", arguments.overwrite},
-        {"--exact", arguments.exact}};
+    nlohmann::json json = {{"--overwrite", arguments.overwrite}, {"--exact", arguments.exact}};
+    if (const auto& selection = arguments.selection)
+        json[selection_option(selection->kind)] = json_of_bytes(selection->name);
+    if (arguments.undone) json["--undo"] = *arguments.undone;
     if (arguments.kube_prefix) json["--kube-prefix"] = json_of_bytes(*arguments.kube_prefix);
     for (const std::string& key : arguments.further_keys)
         json["further_keys"].push_back(json_of_bytes(key));
@@ -540,17 +599,19 @@ Result<void> write_selection(const machine::Layout& layout,
 Result<PartialRestoreArguments> read_selection(const machine::Layout& layout) {
     const auto text = QUORATE_TRY(read_file(selection_file(layout)));
     nlohmann::json json = json_in(text.value_or(""));
-    for (const KeySelection::Kind kind : selection_kinds) {
-        const auto name =
-            json.is_object() ? bytes_in_json(json[selection_option(kind)]) : std::nullopt;
-        if (!name) continue;
-        PartialRestoreArguments arguments{KeySelection{kind, *name}, json["--overwrite"] == true};
+    if (json.is_object()) {
+        PartialRestoreArguments arguments{std::nullopt, json["--overwrite"] == true};
+        for (const KeySelection::Kind kind : selection_kinds)
+            if (const auto name = bytes_in_json(json[selection_option(kind)]))
+                arguments.selection = {kind, *name};
         arguments.kube_prefix = bytes_in_json(json["--kube-prefix"]);
         arguments.exact = json["--exact"] == true;
+        if (json["--undo"].is_number_integer())
+            arguments.undone = json["--undo"].get<std::int64_t>();
         // A key that is damaged here changes the plan id, so `apply` refuses the plan.
         for (const nlohmann::json& key : json["further_keys"])
             arguments.further_keys.insert(bytes_in_json(key).value_or(""));
-        if (check_partial_restore_options(arguments)) return arguments;
+        if (arguments.is_partial() && check_partial_restore_options(arguments)) return arguments;
     }
     return refused("is missing or damaged; run quorate restore plan", selection_file(layout));
 }

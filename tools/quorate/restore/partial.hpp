@@ -18,17 +18,21 @@
 namespace quorate::cli {
 
 struct PartialRestoreArguments {
-    std::optional<KeySelection> selection;  // nullopt: the whole cluster is restored
+    std::optional<KeySelection> selection;  // nullopt: all keys
     bool overwrite = false;
     std::optional<std::string> kube_prefix = {};  // nullopt: the only one that the backup has
     bool exact = false;  // the prefix becomes as it was, so later keys are deleted
     std::set<std::string, std::less<>> further_keys = {};  // of each --key after the first
+    std::optional<std::int64_t> undone = {};               // the revision whose keys return
+
+    // False: the whole cluster is restored.
+    bool is_partial() const { return selection || undone; }
 };
 
 // A line for each key that differs from its saved value, and the number of the others.
 std::string render_key_steps(const PartialRestorePlan& keys);
 
-// --key, --prefix, --kube-namespace, and the options that go with them.
+// --key, --prefix, --kube-namespace, --undo, and the options that go with them.
 void add_partial_restore_options(const Verb& verb, PartialRestoreArguments& arguments);
 // Refused: the selection is empty or no valid name, or an option does not go with it.
 Result<void> check_partial_restore_options(const PartialRestoreArguments& arguments);
@@ -56,6 +60,7 @@ struct PartialRestorePreview {
     std::size_t opaque_values = 0;             // encrypted at rest
     std::vector<ReplacedValue> replaced = {};
     std::string compare = {};  // the command that shows the difference for the first of them
+    std::string on_created_keys = {};  // by the revision that is taken back
 };
 
 // `folder`: has room for one database.

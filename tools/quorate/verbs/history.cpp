@@ -153,10 +153,12 @@ class HistoryCommand {
             print(writes.json(), no_write(), "");
             return {};
         }
-        const std::string options = can_restore_before(revision) ? undo.options() : "";
-        print(
-            writes.json(), writes.text(true),
-            undo.exceptions() + (options.empty() ? "" : to_take_back(revision, revision, options)));
+        const std::string prefix = arguments_.prefix.value_or("");
+        const std::string command =
+            to_undo(revision, prefix.empty() ? "" : " --prefix " + key_as_word(prefix));
+        print(writes.json(), writes.text(true),
+              undo.on_created_keys() + undo.on_later_writes() +
+                  (undo.takes_back_a_key() ? command : ""));
         return {};
     }
 
@@ -177,6 +179,12 @@ class HistoryCommand {
                    "restore plan" + (named.empty() ? "" : " " + as_word(named)),
                    options + choice_options()) +
                "\n";
+    }
+
+    // Empty: `restore plan` would refuse.
+    std::string to_undo(Revision revision, const std::string& keys) const {
+        if (!can_restore_before(revision) || !is_whole_from(revision, gaps_)) return "";
+        return to_take_back(revision, revision, keys + " --undo " + std::to_string(revision.value));
     }
 
     std::string choice_options() const {
@@ -223,15 +231,13 @@ class HistoryCommand {
                 ? ""
                 : "To see the last change: " +
                       again(shown + " --diff " + std::to_string(revision.value)) + "\n";
-        if (!can_restore_before(revision))
+        const std::string undo = to_undo(revision, " --key " + key);
+        if (undo.empty())
             return see +
                    "To get the value before it: " + again(shown + before(revision) + " --raw") +
                    " > value\n";
         const std::string prefix = arguments_.prefix.value_or("");
-        if (prefix.empty() || !last.write.deletes)
-            return see + to_take_back(revision, revision,
-                                      " --key " + key + before(revision) +
-                                          (last.write.deletes ? "" : " --overwrite"));
+        if (prefix.empty() || !last.write.deletes) return see + undo;
         const Revision began = writes.deletions_began();
         return to_take_back(began, revision, " --prefix " + key_as_word(prefix) + before(began));
     }

@@ -92,9 +92,9 @@ class RestoreCommand {
         if (named.place.empty()) named.place = QUORATE_TRY(store_for_plan());
         const auto source = QUORATE_TRY(from_cluster(restores_.reach(named)));
         const auto member = target_.member(MemberChoice::any);
-        if (arguments_.partial.selection && !member) return from_cluster(member.error());
-        QUORATE_TRY(arguments_.partial.selection ? plan_keys(source, *member)
-                                                 : plan_whole(source, member));
+        if (arguments_.partial.is_partial() && !member) return from_cluster(member.error());
+        QUORATE_TRY(arguments_.partial.is_partial() ? plan_keys(source, *member)
+                                                    : plan_whole(source, member));
         return listing();
     }
 
@@ -108,7 +108,7 @@ class RestoreCommand {
                 "the plan id does not match the latest plan, and only that is kept; run "
                 "quorate restore plan again");
         QUORATE_TRY(check_are_planned_files(arguments_.source, plan.source));
-        if (planned.partial.selection) return apply_keys(planned.partial, plan.source);
+        if (planned.partial.is_partial()) return apply_keys(planned.partial, plan.source);
         if (QUORATE_TRY(watch_or_refuse(target_, plan.token, timeout_))) return changed();
         const auto record = QUORATE_TRY(from_cluster(restores_.record()));
         if (token_of(plan, record) != plan.token)
@@ -126,11 +126,11 @@ class RestoreCommand {
     // Makes the plan again, and compares the tokens.
     Result<Outcome> apply_repeated_plan() {
         if (was_carried_out(target_, arguments_.token)) return unchanged(restored_already);
-        if (!arguments_.partial.selection &&
+        if (!arguments_.partial.is_partial() &&
             QUORATE_TRY(watch_or_refuse(target_, arguments_.token, timeout_)))
             return changed();
         const auto source = QUORATE_TRY(from_cluster(restores_.reach(arguments_.source)));
-        if (arguments_.partial.selection) return apply_keys(arguments_.partial, source);
+        if (arguments_.partial.is_partial()) return apply_keys(arguments_.partial, source);
         auto preview = QUORATE_TRY(preview_whole(source, nullptr));
         RestorePlan& plan = preview.plan;
         // Only the token shows whether the plan had found a quorum.
@@ -154,7 +154,7 @@ class RestoreCommand {
 
     Result<std::string> store_for_plan() {
         const Locator& locator = *arguments_.locator;
-        if (!arguments_.partial.selection) return default_store(locator);
+        if (!arguments_.partial.is_partial()) return default_store(locator);
         return store_for_keys(locator, target_, arguments_.source.private_key);
     }
 

@@ -50,6 +50,19 @@ TEST_F(PartialRestore, OfANamespaceSelectsItsObjectsOfAllKinds) {
         EXPECT_FALSE(selects(prod, key)) << key;
 }
 
+TEST_F(PartialRestore, OfOneRevisionWritesOnlyTheKeysThatThisRevisionWroteLast) {
+    options.undone = {Revision{7}, {"deleted"}};
+    for (const char* key : {"changed", "deleted", "changed again", "deleted again", "after plan"})
+        save(key);
+    exists("changed", 5, 7);
+    exists("changed again", 5, 8);
+    exists("after plan", 5, 11);
+    EXPECT_EQ(order(), "changed deleted ");
+    EXPECT_EQ(action("changed again"), KeyAction::keep_rewritten);
+    EXPECT_EQ(action("deleted again"), KeyAction::keep_rewritten);
+    EXPECT_EQ(action("after plan"), KeyAction::keep_newer);
+}
+
 TEST_F(PartialRestore, OfANamespaceSelectsNothingOfAnotherControlPlane) {
     const KeySelection prod{KeySelection::Kind::kube_namespace, "prod", "/t1/"};
     EXPECT_TRUE(selects(prod, "/t1/namespaces/prod"));
