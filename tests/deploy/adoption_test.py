@@ -425,7 +425,7 @@ class PlainCluster(WithOwnersEtcd):
         refused_while("sed -i '/^Restart/a ExecStop=/bin/true' /etc/systemd/system/etcd.service; systemctl daemon-reload",
                       "sed -i '/^ExecStop/d' /etc/systemd/system/etcd.service; systemctl daemon-reload", "may remove")
         refused_while("install -D /dev/null /etc/kubernetes/manifests/etcd.yaml", "rm -r /etc/kubernetes",
-                      "quorate check --endpoint")
+                      "add --unit etcd")
         self.install_etcd(self.a, "3.6")
         self.assert_refused(self.a, "quorate adopt plan", "its next start would run 3.6")
         self.install_etcd(self.a, "3.5")

@@ -181,8 +181,14 @@ Result<EtcdUnit> EtcdUnit::for_static_pod() {
     EtcdUnit unit(pod_unit_name);
     unit.replaces_pod_ = true;
     if (present(kubeadm::kept_directory)) return unit;
-    auto values = QUORATE_TRY(unit.properties("LoadState,FragmentPath"));
+    auto values = QUORATE_TRY(unit.properties("LoadState,ActiveState,FragmentPath"));
     if (values["LoadState"] == "not-found") return unit;
+    // This unit may hold the data, so its removal is no safe advice.
+    if (values["ActiveState"] == "active")
+        return refused(
+            "is running, and this machine also has kubeadm's static pod of etcd; to adopt the etcd "
+            "of the unit, add --unit etcd",
+            unit.name());
     return refused("exists, and Quorate needs that name in place of the static pod; remove " +
                        values["FragmentPath"] + " or its package, and run systemctl daemon-reload",
                    unit.name());
