@@ -21,10 +21,12 @@ struct History : testing::Test {
     void start(int replicas, const Cluster::Words& settings = {}) {
         cluster.emplace(Cluster::Options{.replicas = replicas, .set = settings});
     }
-    // Before the first snapshot, `history` offers no restore.
+    // Until an agent reports the first snapshot, `history` offers no restore.
     void start_with_defaults() {
         start(1);
-        await_saved(Revision{1}, cluster->volume(0) / "local-backup");
+        cluster->await("the local backup", [&] {
+            return cluster->command({"status"}).out.contains("local backup: back to");
+        });
     }
     void start_with_store(int replicas) {
         std::filesystem::create_directory(store);
