@@ -16,6 +16,7 @@ from pathlib import Path
 import blind
 import built_site
 import citations
+import commands
 import diary
 import excerpts
 import exits
@@ -321,6 +322,21 @@ class BuiltSite(Folder):
 
     def test_a_whole_site_passes(self):
         self.assertEqual("", self.said('<a href="#a"><a href="https://etcd.io"><pre>quorate up</pre>', "Run:\n\n    quorate up\n"))
+
+
+class Commands(unittest.TestCase):
+    def said(self, text):
+        programs = {name: commands.verbs_in((ROOT / page).read_text()) for name, page in commands.REFERENCES.items()}
+        return " ".join(commands.problems_in("docs/a.md", text, programs))
+
+    def test_an_unknown_verb_is_found(self):
+        self.assertIn("has no verb restore now", self.said("Run `quorate\nrestore now`."))
+
+    def test_an_option_of_the_other_program_is_found_on_a_continued_line(self):
+        self.assertIn("has no option --namespace", self.said("    a$ sudo quorate status \\\n      --namespace db\n"))
+
+    def test_the_options_of_a_quoted_command_are_not_those_of_the_verb(self):
+        self.assertEqual("", self.said("    quorate migrate apply --approve ID --then 'cp --backup a b'\n"))
 
 
 class Diary(unittest.TestCase):

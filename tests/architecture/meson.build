@@ -15,6 +15,7 @@ test('includes', python, args: [files('includes.py'), source_root],
   env: quiet, suite: ['architecture', 'short'])
 test('blind', python, args: [files('blind.py'), source_root], env: quiet, suite: ['architecture', 'short'])
 test('citations', python, args: [files('citations.py'), source_root], env: quiet, suite: ['architecture', 'short'])
+test('commands', python, args: [files('commands.py'), source_root], env: quiet, suite: ['architecture', 'short'])
 test('diary', python, args: [files('diary.py'), source_root], env: quiet, suite: ['architecture', 'short'])
 test('excerpts', python, args: [files('excerpts.py'), source_root], env: quiet, suite: ['architecture', 'short'])
 test('exits', python, args: [files('exits.py'), source_root], env: quiet, suite: ['architecture', 'short'])
