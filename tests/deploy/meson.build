@@ -18,7 +18,8 @@ test('distributions', python, args: [files('distributions_test.py'), source_root
 test('installed', python, args: [files('installed_test.py'), source_root, quorate], depends: [quorate, quorate_sim],
   env: quiet, suite: 'deploy', timeout: 900,
   priority: 4)  # it takes longest, and waits for most of its time
-foreach name, shards : {'k3s': 1, 'systemd': 1, 'adoption': 2, 'kubeadm': 3, 'ansible': 1, 'sites': 1}
+foreach name, shards : {'k3s': 1, 'systemd': 1, 'adoption': 2, 'kubeadm': 3, 'ansible': 1, 'sites': 1,
+    'two_machines': 1, 'migration_guide': 1}
   foreach shard : range(shards)
     test(shards == 1 ? name : '@0@-@1@'.format(name, shard + 1), python, args: [files(name + '_test.py'), source_root, quorate],
       depends: [quorate, quorate_sim], env: {'PYTHONDONTWRITEBYTECODE': '1', 'QUORATE_SHARD': f'@shard@/@shards@'},
