@@ -99,10 +99,15 @@ std::vector<PlanReply> await_plans(Remote& target, Span timeout, const ServerNam
     return replies;
 }
 
-// A refusal says more than a missing answer.
+// A refusal says more than a missing answer. An agent that has just started always finds it too
+// early, so the refusal of any other agent says more still.
 template <class Answer>
 std::unexpected<Failure> no_agent_did(const Remote& target,
                                       const std::vector<Reply<Answer>>& replies) {
+    for (const auto& [replica, answer] : replies)
+        if (!answer && answer.error().kind == FailureKind::refused &&
+            answer.error().cause != FailureCause::too_early)
+            return failure_of(FailureCause::refusal, answer.error().what, replica.name);
     std::string cause;
     for (const auto& [replica, answer] : replies) {
         if (answer) continue;
