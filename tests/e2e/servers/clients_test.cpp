@@ -73,6 +73,9 @@ TEST_F(LongClientsOfServers, AreKnownAfterARestoreOnANewMachine) {
     ASSERT_EQ(followed.status, 0) << followed.err;
     EXPECT_TRUE(std::filesystem::exists(dir() / "api/tls.key"));
     EXPECT_EQ(files_of_client(other, "api").at(0)["renewed"], true);
+    // Without an enabled backup a snapshot lacks the CA, so the archive must be made again too.
+    EXPECT_THAT(warnings_of_status(other), testing::ContainsRegex("client till .*does not trust"));
+    other.must({"client", "add", "till", "--to", dir() / "till.tar"});
     EXPECT_EQ(warnings_of_status(other), "");
 }
 
