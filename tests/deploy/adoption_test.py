@@ -430,7 +430,7 @@ class PlainCluster(WithOwnersEtcd):
         self.assert_refused(self.a, "quorate adopt plan", "its next start would run 3.6")
         self.install_etcd(self.a, "3.5")
         self.c.must("sed -i s/pg_c/pg_x/ /etc/default/etcd; systemctl restart etcd")
-        self.assert_refused(self.a, apply, "its members have changed")
+        self.assert_refused(self.a, apply, "its members or kubeadm-config have changed")
         self.adopt([self.a])
         self.assert_refused(self.b, "quorate adopt plan | grep -o 'quorate adopt apply --approve [0-9a-f]*' | sh", "--token")
 
