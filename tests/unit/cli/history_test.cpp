@@ -4,9 +4,9 @@
 
 #include <nlohmann/json.hpp>
 
-#include "tools/quorate/history/undo.hpp"
 #include "tools/quorate/history/value_text.hpp"
 #include "tools/quorate/history/writes.hpp"
+#include "tools/quorate/restore/undo.hpp"
 
 namespace quorate::cli {
 namespace {

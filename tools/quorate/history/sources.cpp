@@ -27,18 +27,6 @@ Result<std::unique_ptr<OpenHistory>> OpenHistory::open(const HistoryPlace& place
     return history;
 }
 
-Result<std::unique_ptr<OpenHistory>> OpenHistory::of_store(const Source& source,
-                                                           const ServingMember& member,
-                                                           const std::filesystem::path& workplace) {
-    auto history = std::make_unique<OpenHistory>();
-    history->source_ = source;
-    history->source_.asker = backup_owner(member);
-    history->sources_ = {
-        .private_key = source.private_key, .member = &member, .workplace = workplace};
-    QUORATE_TRY(history->open_store());
-    return history;
-}
-
 // A store that was named is read also without a cluster.
 Result<void> OpenHistory::find_cluster(const HistoryPlace& place) {
     const bool is_named = !source_.place.empty();
@@ -68,10 +56,6 @@ Result<void> OpenHistory::open_source() {
         const auto fetched = fetch_source(source_, sources_.file, warn);
         return fetched ? Result<void>() : unusable(fetched.error());
     }
-    return open_store();
-}
-
-Result<void> OpenHistory::open_store() {
     store_ = QUORATE_TRY(as_input(store::open_store(source_.place)));
     const backup::Listed listed = QUORATE_TRY(agent::list_for(*store_, source_));
     for (const Failure& one : listed.damaged)
@@ -83,11 +67,7 @@ Result<void> OpenHistory::open_store() {
     if (listed.snapshots.empty())
         return bad_input("contains no snapshots of Quorate; check the path or prefix",
                          source_.place);
-    const auto signers = QUORATE_TRY(as_input(agent::signers_of(source_)));
-    auto past = backup::find_past(*store_, listed, source_.private_key,
-                                  {source_.asker, source_.cluster, source_.timeline, signers});
-    if (!past) past.error().where = source_.place;
-    sources_.past = QUORATE_TRY(as_input(std::move(past)));
+    sources_.past = QUORATE_TRY(past_in_store(*store_, listed, source_));
     sources_.store = store_.get();
     const backup::Manifest& newest = sources_.past.front().snapshot;
     is_of_target_ = target_ && newest.origin.lineage == source_.asker.lineage;

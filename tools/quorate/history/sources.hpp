@@ -24,10 +24,6 @@ struct HistoryPlace : TargetArguments {
 class OpenHistory {
   public:
     static Result<std::unique_ptr<OpenHistory>> open(const HistoryPlace& place);
-    // For a caller that has reached the store and a member. The member must outlast the result.
-    static Result<std::unique_ptr<OpenHistory>> of_store(const Source& source,
-                                                         const ServingMember& member,
-                                                         const std::filesystem::path& workplace);
 
     const backup::HistorySources& sources() const { return sources_; }
     // Null: the history is not that of a cluster that this command can reach.
@@ -37,7 +33,6 @@ class OpenHistory {
   private:
     Result<void> find_cluster(const HistoryPlace& place);
     Result<void> open_source();
-    Result<void> open_store();
 
     std::unique_ptr<Remote> target_;
     bool is_of_target_ = false;

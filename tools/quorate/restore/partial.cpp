@@ -19,12 +19,12 @@
 #include "adapters/revisions/partial_restore.hpp"
 #include "tools/cli/printable.hpp"
 #include "tools/quorate/accept_loss.hpp"
-#include "tools/quorate/history/undo.hpp"
 #include "tools/quorate/print/key_text.hpp"
 #include "tools/quorate/print/render.hpp"
 #include "tools/quorate/remote/agents.hpp"
 #include "tools/quorate/restore/await_backup.hpp"
 #include "tools/quorate/restore/preview.hpp"
+#include "tools/quorate/restore/undo.hpp"
 
 namespace quorate::cli {
 namespace {

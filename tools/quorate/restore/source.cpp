@@ -68,6 +68,16 @@ Result<void> check_before_fetch(const Source& source) {
     return {};
 }
 
+Result<std::vector<backup::Point>> past_in_store(store::ObjectStore& store,
+                                                 const backup::Listed& listed,
+                                                 const Source& source) {
+    const auto signers = QUORATE_TRY(as_input(agent::signers_of(source)));
+    auto past = backup::find_past(store, listed, source.private_key,
+                                  {source.asker, source.cluster, source.timeline, signers});
+    if (!past) past.error().where = source.place;
+    return as_input(std::move(past));
+}
+
 std::unexpected<Failure> unusable(const Failure& failure) {
     if (failure.cause == FailureCause::input || failure.cause == FailureCause::needs_consent ||
         failure.cause == FailureCause::needs_key)

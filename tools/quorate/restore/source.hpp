@@ -34,6 +34,11 @@ std::string as_absolute(const std::string& time);
 // is left to the fetch.
 Result<void> check_before_fetch(const Source& source);
 
+// The whole past of the cluster and the timeline that `source` means, the newest stretch first.
+Result<std::vector<backup::Point>> past_in_store(store::ObjectStore& store,
+                                                 const backup::Listed& listed,
+                                                 const Source& source);
+
 // Why a snapshot was not used. Damage has an exit code of its own, so that a script can go on with
 // an older one.
 std::unexpected<Failure> unusable(const Failure& failure);

@@ -12,10 +12,10 @@
 #include "tools/quorate/distributions.hpp"
 #include "tools/quorate/etcd_access.hpp"
 #include "tools/quorate/history/sources.hpp"
-#include "tools/quorate/history/undo.hpp"
 #include "tools/quorate/history/value_text.hpp"
 #include "tools/quorate/history/writes.hpp"
 #include "tools/quorate/restore/partial.hpp"
+#include "tools/quorate/restore/undo.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 
 namespace quorate::cli {

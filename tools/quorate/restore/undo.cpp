@@ -1,9 +1,9 @@
-#include "tools/quorate/history/undo.hpp"
+#include "tools/quorate/restore/undo.hpp"
 
 #include <algorithm>
 
 #include "adapters/base/wording.hpp"
-#include "tools/quorate/history/sources.hpp"
+#include "tools/quorate/remote/member.hpp"
 
 namespace quorate::cli {
 
@@ -40,12 +40,21 @@ bool is_whole_from(Revision revision, const std::vector<backup::HistoryGap>& gap
 
 Result<RevisionUndo> read_undo(Revision revision, const Source& source, const ServingMember& member,
                                const std::filesystem::path& workplace) {
-    const auto history = QUORATE_TRY(OpenHistory::of_store(source, member, workplace));
+    Source asked = source;
+    asked.asker = backup_owner(member);
+    const auto store = QUORATE_TRY(as_input(store::open_store(asked.place)));
+    const backup::Listed listed = QUORATE_TRY(agent::list_for(*store, asked));
+    auto past = QUORATE_TRY(past_in_store(*store, listed, asked));
+    const backup::HistorySources sources{.store = store.get(),
+                                         .past = std::move(past),
+                                         .private_key = asked.private_key,
+                                         .member = &member,
+                                         .workplace = workplace};
     RevisionUndo undo(revision);
     std::vector<backup::HistoryGap> gaps;
     const backup::SeeHistory see{[&](const backup::KeyWrite& write) { undo.add(write); },
                                  [&](const backup::HistoryGap& gap) { gaps.push_back(gap); }};
-    const auto end = backup::read_history(history->sources(), {}, see, revision);
+    const auto end = backup::read_history(sources, {}, see, revision);
     if (!end) return unusable(end.error());
     if (end->is_current && is_whole_from(revision, gaps)) return undo;
     return failure_of(FailureCause::refusal,
