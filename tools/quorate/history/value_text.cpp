@@ -12,7 +12,7 @@
 #include "adapters/base/wording.hpp"
 #include "adapters/json/reader.hpp"
 #include "adapters/json/text.hpp"
-#include "tools/quorate/restore/partial.hpp"
+#include "tools/quorate/print/key_text.hpp"
 
 namespace quorate::cli {
 namespace {

@@ -5,8 +5,8 @@
 
 #include "adapters/base/utc_stamp.hpp"
 #include "core/rules/backup/deletion.hpp"
+#include "tools/quorate/print/key_text.hpp"
 #include "tools/quorate/print/render.hpp"
-#include "tools/quorate/restore/partial.hpp"
 
 namespace quorate::cli {
 namespace {

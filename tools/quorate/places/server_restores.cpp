@@ -13,6 +13,7 @@
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/places/server.hpp"
 #include "tools/quorate/restore/restores.hpp"
+#include "tools/quorate/restore/stored_selection.hpp"
 
 namespace quorate::cli {
 namespace {

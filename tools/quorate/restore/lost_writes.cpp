@@ -14,6 +14,7 @@
 #include "adapters/revisions/partial_restore.hpp"
 #include "adapters/status/losses.hpp"
 #include "tools/cli/outcome.hpp"
+#include "tools/quorate/print/key_text.hpp"
 #include "tools/quorate/remote/await.hpp"
 #include "tools/quorate/restore/restores.hpp"
 #include "tools/quorate/restore/source.hpp"

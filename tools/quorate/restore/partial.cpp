@@ -1,23 +1,16 @@
 #include "tools/quorate/restore/partial.hpp"
 
 #include <algorithm>
-#include <array>
 #include <charconv>
 #include <iostream>
-#include <nlohmann/json.hpp>
-#include <ranges>
 
-#include "adapters/base/base64.hpp"
 #include "adapters/base/files.hpp"
 #include "adapters/base/opened_files.hpp"
 #include "adapters/base/scratch.hpp"
 #include "adapters/base/sha256.hpp"
-#include "adapters/base/utc_stamp.hpp"
-#include "adapters/json/text.hpp"
 #include "adapters/revisions/kube_object.hpp"
 #include "adapters/revisions/kube_roots.hpp"
 #include "adapters/revisions/partial_restore.hpp"
-#include "tools/cli/printable.hpp"
 #include "tools/quorate/accept_loss.hpp"
 #include "tools/quorate/print/key_text.hpp"
 #include "tools/quorate/print/render.hpp"
@@ -30,88 +23,6 @@ namespace quorate::cli {
 namespace {
 
 namespace fs = std::filesystem;
-
-constexpr std::array selection_kinds{KeySelection::Kind::key, KeySelection::Kind::prefix,
-                                     KeySelection::Kind::kube_namespace};
-
-const char* selection_option(KeySelection::Kind kind) {
-    switch (kind) {
-        case KeySelection::Kind::key:
-            return "--key";
-        case KeySelection::Kind::prefix:
-            return "--prefix";
-        case KeySelection::Kind::kube_namespace:
-            return "--kube-namespace";
-    }
-    return "";
-}
-
-std::string selection_text(const PartialRestoreArguments& arguments) {
-    const std::string undo = arguments.undone ? "--undo " + std::to_string(*arguments.undone) : "";
-    if (!arguments.selection) return undo;
-    std::string further;
-    for (const std::string& key : arguments.further_keys)
-        further += " --key " + key_as_word(key);
-    return selection_option(arguments.selection->kind) +
-           (" " + key_as_word(arguments.selection->name)) + further +
-           (arguments.kube_prefix ? " --kube-prefix " + key_as_word(*arguments.kube_prefix) : "") +
-           (undo.empty() ? "" : " " + undo);
-}
-
-struct KeyStepWords {
-    const char* action;
-    std::string reason = {};
-};
-
-KeyStepWords words_of_step(const KeyStep& step) {
-    const std::string other = escaped_key(step.other_key);
-    const std::string lacks = other.empty() ? "" : "needs " + other + ", which does not exist";
-    switch (step.action) {
-        case KeyAction::create:
-            return {"create", lacks};
-        case KeyAction::overwrite:
-            return {"overwrite", lacks};
-        case KeyAction::erase:
-            return {"delete"};
-        case KeyAction::erase_lease_ended:
-            return {"delete", "the lease of its saved value has ended"};
-        case KeyAction::same:
-            return {"same"};
-        case KeyAction::keep:
-            return {"keep", "exists with another value"};
-        case KeyAction::keep_newer:
-            return {"keep", "was written after the plan was made"};
-        case KeyAction::keep_rewritten:
-            return {"keep", "was written or deleted again after that revision"};
-        case KeyAction::skip_heartbeat:
-            return {"skip", "an API server or a kubelet renews it"};
-        case KeyAction::skip_lease_ended:
-            return {"skip", "its lease has ended"};
-        case KeyAction::skip_terminating:
-            return {"skip", "was already being deleted when it was saved"};
-        case KeyAction::skip_owner_gone:
-            return {"skip", "Kubernetes would delete it again: its owner " + other + " is gone"};
-        case KeyAction::skip_address_taken:
-            return {"skip", "its " + step.address + " now belongs to " + other};
-    }
-    return {""};
-}
-
-std::size_t count_of(const PartialRestorePlan& keys, KeyAction action) {
-    return static_cast<std::size_t>(std::ranges::count_if(
-        keys.steps, [&](const auto& entry) { return entry.second.action == action; }));
-}
-
-// "delete 1 key and restore 2 keys", with the verbs in the form that the sentence needs.
-std::string render_totals(const PartialRestorePlan& keys, const std::string& restore,
-                          const std::string& erase) {
-    const std::size_t writes =
-        count_of(keys, KeyAction::create) + count_of(keys, KeyAction::overwrite);
-    const std::size_t deletions =
-        count_of(keys, KeyAction::erase) + count_of(keys, KeyAction::erase_lease_ended);
-    return (deletions == 0 ? "" : erase + " " + render_keys(deletions) + " and ") + restore + " " +
-           render_keys(writes);
-}
 
 // HASH-REVISION. It carries the revision of the plan because `kubectl quorate` keeps no plan.
 std::string partial_token(const PartialRestoreArguments& arguments, const SavedKeys& saved,
@@ -279,30 +190,6 @@ std::vector<ReplacedValue> replaced_values(const PartialRestorePlan& plan, const
     return values;
 }
 
-// A value may be secret or huge, so the plan only says how to see it.
-std::string render_replaced_values(const PartialRestorePreview& preview) {
-    constexpr std::size_t listed_max = 5;
-    std::string text;
-    for (const ReplacedValue& one : preview.replaced | std::views::take(listed_max))
-        text += "Today " + escaped_key(one.key) + " has " + render_size(one.size) +
-                " of revision " + std::to_string(one.written.value) + "; the saved value has " +
-                render_size(one.saved_size) + ".\n";
-    return preview.compare.empty() ? text : text + "To compare them: " + preview.compare + "\n";
-}
-
-std::string render_exact_advice(const PartialRestorePreview& preview) {
-    const auto& roots = preview.kube_roots;
-    const std::string whose = roots.size() == 1
-                                  ? "the control plane under " + escaped_key(roots.front())
-                                  : "these " + std::to_string(roots.size()) + " control planes";
-    return (roots.empty() ? std::string("Stop the clients that write under this prefix")
-                          : "Stop the controllers and the scheduler of " + whose) +
-           " before you apply this, and start them afterwards. A key that is written after this "
-           "plan is kept.\nOnly a backup of revision " +
-           std::to_string(preview.planned_at.value) +
-           " can undo this. If no continuous backup runs, first take a snapshot.\n";
-}
-
 std::unexpected<Failure> fail_in_cluster(const Failure& failure, const std::string& next_step) {
     return from_cluster(Failure{failure.kind, text_of(failure) + "; " + next_step, ""});
 }
@@ -315,112 +202,7 @@ std::unexpected<Failure> fail_while_terminating(const std::string& name) {
             "again when it is gone (kubectl describe namespace shows what it waits for)");
 }
 
-// A string of JSON holds only UTF-8.
-nlohmann::json json_of_bytes(const std::string& bytes) {
-    return is_utf8(bytes) ? nlohmann::json(bytes) : nlohmann::json{{"base64", to_base64(bytes)}};
-}
-
-std::optional<std::string> bytes_in_json(const nlohmann::json& json) {
-    if (json.is_string()) return json.get<std::string>();
-    if (!json.contains("base64") || !json["base64"].is_string()) return std::nullopt;
-    return from_base64(json["base64"].get<std::string>());
-}
-
-fs::path selection_file(const machine::Layout& layout) {
-    return layout.cluster() / "restore-selection.json";
-}
-
 }  // namespace
-
-std::string render_key_steps(const PartialRestorePlan& keys) {
-    std::string text;
-    for (const auto& [key, step] : keys.steps) {
-        if (step.action == KeyAction::same) continue;
-        const auto [action, reason] = words_of_step(step);
-        std::string line = action;
-        line.resize(std::string_view("overwrite  ").size(), ' ');
-        text += line + escaped_key(key) + (reason.empty() ? "" : "  (" + reason + ")") + "\n";
-    }
-    const std::size_t same = count_of(keys, KeyAction::same);
-    return same == 0 ? text : text + "already as in the backup: " + render_keys(same) + "\n";
-}
-
-void add_partial_restore_options(const Verb& verb, PartialRestoreArguments& arguments) {
-    const auto add = [&](KeySelection::Kind kind, const std::string& what) {
-        const std::function<void(const std::string&)> take = [&arguments,
-                                                              kind](const std::string& name) {
-            if (arguments.selection && kind == KeySelection::Kind::key)
-                arguments.further_keys.insert(name);
-            else
-                arguments.selection = KeySelection{kind, name};
-        };
-        return verb.add_option(
-            selection_option(kind), take,
-            "restore only " + what + ", while the cluster runs; default: as before the deletion");
-    };
-    add(KeySelection::Kind::key, "this key (repeat it for more keys)").repeatable();
-    add(KeySelection::Kind::prefix, "the keys with this prefix").excludes({"--key"});
-    add(KeySelection::Kind::kube_namespace, "this Kubernetes namespace and its objects")
-        .excludes({"--key", "--prefix"});
-    verb.add_option("--undo", arguments.undone,
-                    "take back what this revision changed or deleted, and keep all later writes; "
-                    "one of these three limits the keys");
-    verb.add_flag("--overwrite", arguments.overwrite,
-                  "with --key, --prefix or --kube-namespace: also replace keys that exist with "
-                  "another value");
-    verb.add_flag("--exact", arguments.exact,
-                  "with --prefix and a moment: all its keys become as they were; overwrites keys, "
-                  "and deletes later ones");
-    verb.add_option(
-        "--kube-prefix",
-        [&arguments](const std::string& prefix) { arguments.kube_prefix = prefix; },
-        "with --kube-namespace: the --etcd-prefix of its API server, if several control planes "
-        "share this etcd");
-}
-
-Result<void> check_partial_restore_options(const PartialRestoreArguments& arguments) {
-    const auto& selection = arguments.selection;
-    if (arguments.undone && *arguments.undone < 2)
-        return refused("needs the revision of a write; the command history lists them", "--undo");
-    if (arguments.undone && (arguments.overwrite || arguments.exact))
-        return refused(
-            "keeps later writes, so it excludes --overwrite and --exact; to replace later writes, "
-            "give --revision " +
-                std::to_string(*arguments.undone - 1) + " instead",
-            "--undo");
-    if (!selection && arguments.overwrite)
-        return refused("needs --key, --prefix or --kube-namespace", "--overwrite");
-    if (arguments.exact && (!selection || selection->kind != KeySelection::Kind::prefix))
-        return refused("needs --prefix, such as --prefix /tenant-a/", "--exact");
-    if (arguments.exact && !selection->name.ends_with('/'))
-        return refused(
-            "needs a --prefix that ends with a slash, so that /t1 does not also delete keys of "
-            "/t10",
-            "--exact");
-    if (const auto& prefix = arguments.kube_prefix) {
-        if (!selection || selection->kind != KeySelection::Kind::kube_namespace)
-            return refused("needs --kube-namespace", "--kube-prefix");
-        const auto depth =
-            static_cast<std::size_t>(std::ranges::count(kube_root_of_prefix(*prefix), '/'));
-        if (prefix->empty() || depth > KubeRoots::depth_max)
-            return refused(
-                "needs the --etcd-prefix of an API server, such as /tenant-a, with at most " +
-                    std::to_string(KubeRoots::depth_max - 1) + " parts",
-                "--kube-prefix");
-    }
-    if (!selection) return {};
-    if (selection->name.empty()) return refused("needs a value", selection_option(selection->kind));
-    if (selection->kind == KeySelection::Kind::kube_namespace &&
-        selection->name.find('/') != std::string::npos)
-        return refused("needs the name of a namespace, such as prod", "--kube-namespace");
-    return {};
-}
-
-std::string partial_restore_options(const PartialRestoreArguments& arguments) {
-    if (!arguments.is_partial()) return {};
-    return " " + selection_text(arguments) + (arguments.overwrite ? " --overwrite" : "") +
-           (arguments.exact ? " --exact" : "");
-}
 
 Result<PartialRestorePreview> preview_partial_restore(const PartialRestoreArguments& arguments,
                                                       Source source, const ServingMember& member,
@@ -508,8 +290,7 @@ Result<PartialRestoreOutcome> apply_partial_restore(const PartialRestoreArgument
         return fail_in_cluster(done.error(),
                                "some keys may have been changed; repeat this command to finish");
     if (!done->blocking_namespace.empty()) return fail_while_terminating(done->blocking_namespace);
-    std::cout << render_key_steps(*done) << render_totals(*done, "restored", "deleted") << " from "
-              << fetched.preview.plan.name << "\n";
+    std::cout << render_restored_keys(*done, fetched.preview.plan.name);
     if (!arguments.exact && count_of(*done, KeyAction::overwrite) > 0)
         std::cout << "the overwritten values are those of revision " << planned_at.value << "\n";
     std::cout << std::flush;
@@ -531,89 +312,8 @@ Result<void> check_is_complete(const PartialRestoreArguments& arguments,
                                 : "plan again with --overwrite"));
 }
 
-std::string render(const PartialRestorePreview& preview, const std::string& apply) {
-    const PartialRestorePlan& keys = preview.keys;
-    std::string text =
-        "will " + render_totals(keys, "restore", "delete") + " from " + preview.plan.name +
-        (preview.at == Instant{} ? "" : ", as of " + utc_text(preview.at)) + "\n" +
-        render_key_steps(keys) + render_replaced_values(preview) + preview.on_created_keys;
-    if (!preview.other.value.empty())
-        text += "These keys are from another cluster, " + preview.other.value + ".\n";
-    const bool keeps_some = count_of(keys, KeyAction::keep) > 0 && !preview.arguments.overwrite;
-    if (keeps_some) text += "To replace the keys that are kept, plan again with --overwrite.\n";
-    if (keys.transactions.empty() && count_of(keys, KeyAction::keep_newer) > 0)
-        return text + "A client is writing the keys that are kept; stop it, and plan again.\n";
-    if (keys.transactions.empty())
-        return keeps_some ? text : text + "There is nothing to restore.\n";
-    if (preview.opaque_values > 0)
-        text += "Encrypted at rest: " + render_keys(preview.opaque_values) +
-                ". The API server needs the encryption key of that time, and Quorate cannot see "
-                "the owners of these objects.\n";
-    if (preview.arguments.exact) text += render_exact_advice(preview);
-    return text +
-           "The cluster keeps running, and no other key changes.\nTo restore them: " + apply + "\n";
-}
-
-nlohmann::json json_of(const PartialRestorePreview& preview) {
-    using nlohmann::json;
-    json keys = json::array();
-    for (const auto& [key, step] : preview.keys.steps) {
-        const auto [action, reason] = words_of_step(step);
-        keys.push_back({{"key", escaped_key(key)},
-                        {"action", action},
-                        {"reason", reason.empty() ? json() : json(reason)}});
-    }
-    json replaced = json::array();
-    for (const ReplacedValue& one : preview.replaced)
-        replaced.push_back({{"key", escaped_key(one.key)},
-                            {"revision", one.written.value},
-                            {"size_bytes", one.size},
-                            {"saved_size_bytes", one.saved_size}});
-    const RestorePlan& plan = preview.plan;
-    const Revision revision = plan.source.moment.revision;
-    return {{"snapshot", plan.name},
-            {"revision", revision == Revision{} ? json() : json(revision.value)},
-            {"at_us", preview.at == Instant{} ? json() : json(preview.at.us)},
-            {"other_cluster", preview.other.value.empty() ? json() : json(preview.other.value)},
-            {"keys", keys},
-            {"current_values", replaced},
-            {"plan_id", plan.token.empty() ? json() : json(plan.token)}};
-}
-
 bool is_partial_restore(const RestorePlan& plan) {
     return revision_in_token(plan.token) != Revision{};
-}
-
-Result<void> write_selection(const machine::Layout& layout,
-                             const PartialRestoreArguments& arguments) {
-    nlohmann::json json = {{"--overwrite", arguments.overwrite}, {"--exact", arguments.exact}};
-    if (const auto& selection = arguments.selection)
-        json[selection_option(selection->kind)] = json_of_bytes(selection->name);
-    if (arguments.undone) json["--undo"] = *arguments.undone;
-    if (arguments.kube_prefix) json["--kube-prefix"] = json_of_bytes(*arguments.kube_prefix);
-    for (const std::string& key : arguments.further_keys)
-        json["further_keys"].push_back(json_of_bytes(key));
-    return replace_file(selection_file(layout), json_lines(json) + "\n");
-}
-
-Result<PartialRestoreArguments> read_selection(const machine::Layout& layout) {
-    const auto text = QUORATE_TRY(read_file(selection_file(layout)));
-    nlohmann::json json = json_in(text.value_or(""));
-    if (json.is_object()) {
-        PartialRestoreArguments arguments{std::nullopt, json["--overwrite"] == true};
-        for (const KeySelection::Kind kind : selection_kinds)
-            if (const auto name = bytes_in_json(json[selection_option(kind)]))
-                arguments.selection = {kind, *name};
-        arguments.kube_prefix = bytes_in_json(json["--kube-prefix"]);
-        arguments.exact = json["--exact"] == true;
-        if (json["--undo"].is_number_integer())
-            arguments.undone = json["--undo"].get<std::int64_t>();
-        // A key that is damaged here changes the plan id, so `apply` refuses the plan.
-        for (const nlohmann::json& key : json["further_keys"])
-            arguments.further_keys.insert(bytes_in_json(key).value_or(""));
-        if (arguments.is_partial() && check_partial_restore_options(arguments)) return arguments;
-    }
-    return refused("is missing or damaged; run quorate restore plan", selection_file(layout));
 }
 
 }  // namespace quorate::cli

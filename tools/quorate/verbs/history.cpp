@@ -14,7 +14,7 @@
 #include "tools/quorate/history/sources.hpp"
 #include "tools/quorate/history/value_text.hpp"
 #include "tools/quorate/history/writes.hpp"
-#include "tools/quorate/restore/partial.hpp"
+#include "tools/quorate/print/key_text.hpp"
 #include "tools/quorate/restore/undo.hpp"
 #include "tools/quorate/verbs/verbs.hpp"
 

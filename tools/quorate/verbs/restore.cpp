@@ -16,6 +16,7 @@
 #include "tools/quorate/history/value_text.hpp"
 #include "tools/quorate/home.hpp"
 #include "tools/quorate/migration/report.hpp"
+#include "tools/quorate/print/key_text.hpp"
 #include "tools/quorate/remote/last_words.hpp"
 #include "tools/quorate/remote/local_backup.hpp"
 #include "tools/quorate/remote/target.hpp"
