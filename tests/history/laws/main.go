@@ -140,9 +140,14 @@ func list(options Options) {
 	}
 }
 
-// playAll says whether no round failed. A given plan must also not be skipped.
+// playAll says whether no round failed. A given plan must also not be skipped. A random plan may ask for
+// things that exclude each other, but a run that skips most of its plans has shown too little.
 func playAll(options Options, plans []Plan) (isGood bool) {
 	isGood = true
+	skipsLeft := len(plans) / 2
+	if len(options.plans) > 0 {
+		skipsLeft = 0
+	}
 	known := Signatures{file: options.known}
 	var summary []string
 	for batch := range slices.Chunk(plans, roundsInBatch) {
@@ -154,7 +159,7 @@ func playAll(options Options, plans []Plan) (isGood bool) {
 			switch {
 			case outcome.skipped:
 				skipped++
-				isGood = isGood && options.plans == nil
+				skipsLeft--
 				fmt.Printf("SKIPPED %v: %s\n", plan, outcome.detail)
 			case outcome.broken == "":
 				passed++
@@ -172,5 +177,5 @@ func playAll(options Options, plans []Plan) (isGood bool) {
 		summary = append(summary, news...)
 	}
 	fmt.Println(strings.Join(summary, "\n"))
-	return isGood
+	return isGood && skipsLeft >= 0
 }
