@@ -54,9 +54,7 @@ CommandEnded answered(CommandId id, etcd::Answer<Done> answer) {
     return answered(id, std::move(answer), [](Done) { return CommandResult(Nothing{}); });
 }
 
-constexpr const char* other_number = "the desired replica count has changed";
-
-CommandEnded not_as_assumed(CommandId id, const char* why) {
+CommandEnded not_as_assumed(CommandId id, const std::string& why) {
     return {id, Refused{Refusal::precondition, why}, Nothing{}};
 }
 CommandEnded without_lease(CommandId id) {
@@ -206,9 +204,10 @@ struct Outbox::Execute {
     void operator()(const WriteRecord& body) const {
         auto* self = &box;
         box.store_tasks_.run([self, id = command.id, body, assumed = box.hooks_.desired()] {
-            if (body.record.rebuild && self->others_are_desired(assumed))
+            if (const auto doubt =
+                    body.record.rebuild ? self->doubt_of_desired(assumed) : std::nullopt)
                 return std::function<void()>(
-                    [self, id] { self->ended(not_as_assumed(id, other_number)); });
+                    [self, id, doubt] { self->ended(not_as_assumed(id, *doubt)); });
             auto swapped = self->store_.swap(body);
             return std::function<void()>([self, id, swapped = std::move(swapped)] {
                 if (!swapped) {
@@ -264,12 +263,12 @@ struct Outbox::Execute {
         under_lease(body.via, body.fence,
                     [self = &box, assumed = box.hooks_.desired(), body, d = deadline,
                      drained = box.replica_to_drain(body)](etcd::Client& client, CommandId id) {
-                        if (drained && !self->others_are_desired(assumed)) {
+                        if (drained && !self->doubt_of_desired(assumed)) {
                             ask_to_drain(self->config_, *drained, body.member_id);
                             if (!self->still_fenced(body.fence)) return without_lease(id);
                         }
-                        if (self->others_are_desired(assumed))
-                            return not_as_assumed(id, other_number);
+                        if (const auto doubt = self->doubt_of_desired(assumed))
+                            return not_as_assumed(id, *doubt);
                         const auto removed = client.remove(body.member_id, d);
                         // Only the next entry puts the commit of the removal on the disk
                         // (docs/etcd-facts.md#removing-a-member).
@@ -449,9 +448,11 @@ bool Outbox::still_fenced(Fence fence) const {
 }
 
 // No member is removed because of an old number: the store itself is asked (S12).
-bool Outbox::others_are_desired(const std::optional<Desired>& assumed) const {
+std::optional<std::string> Outbox::doubt_of_desired(const std::optional<Desired>& assumed) const {
     const auto now = store_.desired();
-    return !now || *now != assumed;
+    if (!now) return "the desired replica count cannot be read: " + text_of(now.error());
+    if (*now != assumed) return "the desired replica count has changed";
+    return std::nullopt;
 }
 
 Result<std::optional<RunningEtcd>> Outbox::find_running_etcd() {

@@ -89,7 +89,7 @@ class Outbox final : public OutboxPort {
     void acquired(const Command& command, const AcquireLease& acquire);
     void renew_after(Span pause);
     bool still_fenced(Fence fence) const;
-    bool others_are_desired(const std::optional<Desired>& assumed) const;
+    std::optional<std::string> doubt_of_desired(const std::optional<Desired>& assumed) const;
 
     Loop& loop_;
     const AgentConfig& config_;
