@@ -394,7 +394,8 @@ TEST_F(Kubectl, AClientPodWritesWithTheSecretThatTheAgentsCreate) {
     else
         EXPECT_EQ(cluster().pod_uid(0), uid);
 
-    EXPECT_TRUE(has(quorate({"auth", "enable"}).err, "client vcluster: has no etcd user"));
+    const std::string refusal = quorate({"auth", "enable"}).err;
+    EXPECT_TRUE(has(refusal, "client later: has no etcd user")) << refusal;
     EXPECT_TRUE(has(quorate({"client", "add", "vcluster", "--all-keys"}).out,
                     "Mount Secret q-client-vcluster"));
     const TempDir dir;

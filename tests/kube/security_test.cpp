@@ -141,30 +141,39 @@ struct Rights : Lifecycle {
     }
     bool is_missed(const Right& right) {
         const std::string words = "cannot " + right.verb + " resource \"" + right.resource + "\"";
-        return cluster().logs(0).find(words) != std::string::npos ||
-               cluster().logs(0, true).find(words) != std::string::npos;
+        std::string said = cluster().logs(0) + cluster().logs(0, true) + cluster().logs(1);
+        const Json status = cluster().status(0);
+        if (status.is_object())
+            for (const Json& check : status.value(Json::json_pointer("/evidence/checks"), Json()))
+                said += check.value("what", "");
+        return said.contains(words);
     }
 };
 
-// Without the right, an agent that starts or wants to change members logs which verb is missing on
-// which resource.
+// Without the right, an agent that starts or wants to change members says, in its log or in a
+// check, which verb is missing on which resource.
 TEST_F(Rights, EachVerbIsNeeded) {
     install({.replicas = 0});
     const std::vector<Right> all = granted();
     ASSERT_GE(all.size(), 10U);
     for (const Right& right : all) {
+        // These two rights only spare requests: without its cache, an agent gets each Secret anew.
+        if (right.resource == "secrets" && (right.verb == "list" || right.verb == "watch"))
+            continue;
         // An agent needs authority to add a member, and then reads the record before it writes it.
         const bool by_authority =
             right.resource == "leases" || (right.resource == "configmaps" && right.verb == "get");
         const bool by_rotation = right.resource == "secrets" && right.verb == "update";
-        const int before = by_authority || by_rotation ? 1 : 0;
+        // An agent reads the desired count once more before it removes a member.
+        const bool by_removal = right.resource == "statefulsets" && right.verb == "get";
+        const int before = by_removal ? 3 : by_authority || by_rotation ? 1 : 0;
         install({.replicas = before});
         if (before > 0) cluster().await_steady(before);
         take(right);
         if (by_rotation)
             run(cluster().plugin({"certificates", "rotate", "--ca", "--timeout", "1s"}));
         else
-            cluster().scale(before + 1);
+            cluster().scale(by_removal ? 2 : before + 1);
         cluster().await("words about " + right.verb + " of " + right.resource,
                         [&] { return is_missed(right); });
     }
