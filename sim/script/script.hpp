@@ -3,6 +3,7 @@
 // life. The grammar is in script.cpp, one line for each command.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
